@@ -37,7 +37,8 @@ export function resolveCommit(name: string): string | undefined {
 
 /** Returns the exit code. */
 export async function runAgainst({ commit, names, rounds, flags, json }: Options): Promise<number> {
-  // After a signal, wait until the running benchmark has removed its labs. The terminal sends it SIGINT itself.
+  // After a signal, wait until the running benchmark has removed its labs. The terminal sends it SIGINT
+  // itself.
   const [stopping, terminating] = [new AbortController(), new AbortController()];
   process.on('SIGINT', () => stopping.abort());
   process.on('SIGTERM', () => [stopping, terminating].forEach((one) => one.abort()));
@@ -86,7 +87,10 @@ function unpack(commit: string): string {
   return folder;
 }
 
-/** Starts a lab once, so that no round pays for installing the dependencies, or for building the bundles and the dashboard. */
+/**
+ * Starts a lab once, so that no round pays for installing the dependencies, or for building the bundles and
+ * the dashboard.
+ */
 function warmUp(root: string): void {
   tell(`preparing ${root}`);
   using home = mkdtempDisposableSync(join(tmpdir(), 'kubelab-test-'));
@@ -101,7 +105,8 @@ function warmUp(root: string): void {
     kubelab('down');
   }
 
-  // A lab builds the dashboard in the background, but the benchmarks' labs are removed before that has finished.
+  // A lab builds the dashboard in the background, but the benchmarks' labs are removed before that has
+  // finished.
   execFileSync(process.execPath, [join(root, 'packages/dashboard/page/build.ts')], { stdio: 'pipe' });
 }
 

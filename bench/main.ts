@@ -23,8 +23,8 @@ flags for beside and shapes:
 type Cleanup = () => Promise<void> | void;
 
 /**
- * Runs the benchmarks named on the command line, or all of them. Prints a table to standard output and progress to standard error, and
- * optionally writes the results as JSON.
+ * Runs the benchmarks named on the command line, or all of them. Prints a table to standard output and
+ * progress to standard error, and optionally writes the results as JSON.
  */
 async function main(argv: readonly string[]): Promise<number> {
   const wanted = readArguments(argv);
@@ -66,7 +66,8 @@ async function main(argv: readonly string[]): Promise<number> {
       tookSeconds: (performance.now() - startMs) / 1000,
       rows: rows.map((row) => ({ ...row, verdict: verdictOf(row) })),
     });
-    // Write the JSON file after each benchmark, so that the results survive if a later benchmark is interrupted.
+    // Write the JSON file after each benchmark, so that the results survive if a later benchmark is
+    // interrupted.
     if (wanted.json !== undefined)
       await writeFile(
         wanted.json,

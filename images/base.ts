@@ -11,7 +11,9 @@ import { copyMachineFiles, LOCK_FILE } from './copied-base.ts';
 import { writeDebianBase } from './debian-base.ts';
 import { NATIVE_PLATFORM } from './docker-build.ts';
 
-/** How long to wait for the first output of an image pull. Once the download has started, there is no timeout. */
+/**
+ * How long to wait for the first output of an image pull. Once the download has started, there is no timeout.
+ */
 const PULL_ANSWER_MS = 120_000;
 const PATH = 'ENV PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
@@ -104,8 +106,8 @@ function pull(image: string): Promise<void> {
 }
 
 /**
- * Creates a base image with `docker import`. `write` creates the tar archive of the root file system, and may use `folder` for temporary
- * files.
+ * Creates a base image with `docker import`. `write` creates the tar archive of the root file system, and may
+ * use `folder` for temporary files.
  */
 async function importBase(
   image: string,

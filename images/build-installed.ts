@@ -9,8 +9,9 @@ import { buildImage } from './docker-build.ts';
 import { stagePackage } from './stage-package.ts';
 
 /**
- * Builds kubelab's container image from an installed npm package. Such a package has no sources or lock file, so the installed files are
- * copied into the image. The package ships this script as `dist/build-image.js`, which takes the image name as its argument.
+ * Builds kubelab's container image from an installed npm package. Such a package has no sources or lock file,
+ * so the installed files are copied into the image. The package ships this script as `dist/build-image.js`,
+ * which takes the image name as its argument.
  */
 const ROOT = resolve(import.meta.dirname, '..');
 

@@ -11,8 +11,9 @@ import { buildImage } from './docker-build.ts';
 import { writeMachineSettings } from './npm-settings.ts';
 
 /**
- * `npm run images` builds the container image for kubelab's components. It uses this machine's proxies, certificate authorities and npm
- * registry. If the container engine cannot pull the Node.js image, a base image is built locally and recorded in `.env` for Compose.
+ * `npm run images` builds the container image for kubelab's components. It uses this machine's proxies,
+ * certificate authorities and npm registry. If the container engine cannot pull the Node.js image, a base
+ * image is built locally and recorded in `.env` for Compose.
  */
 const ROOT = resolve(import.meta.dirname, '..');
 const ENV_FILE = join(ROOT, '.env');
@@ -41,8 +42,9 @@ try {
 }
 
 /**
- * Returns the base image. If the user has set `NODE_BASE` in the shell or in `.env`, that value is used. Otherwise this function picks an
- * image and updates the line that kubelab manages in `.env`. The file's other lines are not changed.
+ * Returns the base image. If the user has set `NODE_BASE` in the shell or in `.env`, that value is used.
+ * Otherwise this function picks an image and updates the line that kubelab manages in `.env`. The file's
+ * other lines are not changed.
  */
 async function chooseBase(): Promise<string> {
   const text = (await readFile(ENV_FILE, 'utf8').catch(ifMissing)) ?? '';
@@ -57,7 +59,10 @@ async function chooseBase(): Promise<string> {
   return base;
 }
 
-/** Removes outdated base images, and untagged images older than a day. The engine keeps those that are still in use. */
+/**
+ * Removes outdated base images, and untagged images older than a day. The engine keeps those that are still
+ * in use.
+ */
 async function removeSuperseded(base: string): Promise<void> {
   // Keep untagged images for a day, because the classic builder uses them as its cache.
   const filters = ['--filter', 'label=kubelab.image', '--filter', 'until=24h'];

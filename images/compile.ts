@@ -10,8 +10,8 @@ import { PageBuild } from '../packages/dashboard/src/server/page-build.ts';
 export const IMAGE_BUNDLES = join(BUNDLES, 'image');
 
 /**
- * Builds the dashboard and the components' JavaScript bundles for the image. Returns an error message for each build that failed.
- * `npm run images` calls this on the host. Otherwise it runs in a Docker build stage.
+ * Builds the dashboard and the components' JavaScript bundles for the image. Returns an error message for
+ * each build that failed. `npm run images` calls this on the host. Otherwise it runs in a Docker build stage.
  */
 export async function compile(): Promise<string[]> {
   const page = await new PageBuild().finished();

@@ -36,7 +36,10 @@ const REQUIRED = [
 ];
 /** The image server needs `ldd` to put Node.js into the toolbox image. */
 const OPTIONAL = ['xtables-nft-multi', 'bridge', 'conntrack', 'ipvsadm', 'ctr', 'losetup', 'ldd', 'setfattr'];
-/** The programs that the terminal and the lesson scripts need. No editor is listed, because BusyBox includes one. */
+/**
+ * The programs that the terminal and the lesson scripts need. No editor is listed, because BusyBox includes
+ * one.
+ */
 const FOR_LESSONS = ['bash', 'curl', 'jq', 'kubectl', 'script', 'setpriv', 'timeout'];
 const LINKS: Readonly<Record<string, string>> = {
   iptables: 'xtables-nft-multi',
@@ -44,7 +47,10 @@ const LINKS: Readonly<Record<string, string>> = {
   'iptables-save': 'xtables-nft-multi',
 };
 
-/** Creates a root file system with BusyBox, Node.js, the engine, network tools and the production dependencies. */
+/**
+ * Creates a root file system with BusyBox, Node.js, the engine, network tools and the production
+ * dependencies.
+ */
 export async function copyMachineFiles(folder: string): Promise<void> {
   for (const path of [
     'bin',
@@ -94,7 +100,8 @@ export async function copyMachineFiles(folder: string): Promise<void> {
   await cp('/etc/ssl/certs/ca-certificates.crt', join(folder, 'etc/ssl/certs/ca-certificates.crt')).catch(
     ifMissing,
   );
-  // An installed package has no lock file. In that case, the dependencies are copied later, when the image is built.
+  // An installed package has no lock file. In that case, the dependencies are copied later, when the image is
+  // built.
   if (existsSync(LOCK_FILE)) await copyPackages(join(folder, 'kubelab'));
 }
 

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Implements the two commands of crictl that scripts for kind use: "images" and "rmi". Debian 13 has no package of crictl, and crictl
-# cannot talk to Docker. A real crictl in /usr/local/bin takes precedence.
+# Implements the two commands of crictl that scripts for kind use: "images" and "rmi". Debian 13 has no
+# package of crictl, and crictl cannot talk to Docker. A real crictl in /usr/local/bin takes precedence.
 set -e
 unsupported() {
   echo 'This is not the real crictl: it supports only "images [-q] [NAME]" and "rmi NAME...".' >&2

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Scripts for kind load images with "ctr images import". On a node that runs Docker, this passes the archive to Docker.
+# Scripts for kind load images with "ctr images import". On a node that runs Docker, this passes the archive
+# to Docker.
 if [ -e /etc/crictl.yaml ] || [ ! -S /run/docker.sock ]; then exec /usr/bin/ctr "$@"; fi
 
 case " $* " in

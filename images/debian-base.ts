@@ -4,8 +4,9 @@ import { join } from 'node:path';
 import { run, tryRun } from '../packages/lab/src/run.ts';
 
 /**
- * Builds a base image on a machine that can reach Debian's archive and the npm registry, but no image registry. Like the public Node.js
- * image, it is a minimal Debian 13 with Node.js and npm, so the rest of the build is the same.
+ * Builds a base image on a machine that can reach Debian's archive and the npm registry, but no image
+ * registry. Like the public Node.js image, it is a minimal Debian 13 with Node.js and npm, so the rest of the
+ * build is the same.
  */
 const SUITE = 'trixie';
 const NPM = 'npm@11';
@@ -13,8 +14,8 @@ const KEYRING = '/usr/share/keyrings/debian-archive-keyring.gpg';
 const NPM_MS = 120_000;
 
 /**
- * The settings for building a base image for another CPU architecture. The build machine must be able to run programs for that
- * architecture.
+ * The settings for building a base image for another CPU architecture. The build machine must be able to run
+ * programs for that architecture.
  */
 export interface ForeignBase {
   /** The Debian architecture name, such as `arm64`. */
@@ -45,7 +46,8 @@ export async function writeDebianBase(archive: string, folder: string, foreign?:
     ...(await sources()),
   ]);
   const modes = ['--owner=0', '--group=0', '--mode=a+rX'];
-  // List only the new paths and not their parent directories, because the engine rejects an archive that contains a directory twice.
+  // List only the new paths and not their parent directories, because the engine rejects an archive that
+  // contains a directory twice.
   const added = ['local/bin/node', 'local/bin/npm', 'local/lib/node_modules', 'sbin/policy-rc.d'];
   await run(['tar', '-rf', archive, ...modes, '-C', own, ...added.map((path) => `./usr/${path}`)]);
 }
@@ -67,8 +69,8 @@ export async function addNode(prefix: string, folder: string, node: string): Pro
 }
 
 /**
- * Returns the mmdebstrap command. If it is not installed, downloads its package and unpacks it into `folder`, so that the machine is not
- * changed.
+ * Returns the mmdebstrap command. If it is not installed, downloads its package and unpacks it into `folder`,
+ * so that the machine is not changed.
  */
 async function findMmdebstrap(folder: string): Promise<string[]> {
   if (!existsSync(KEYRING)) throw new Error('mmdebstrap and debian-archive-keyring are not installed');
@@ -83,7 +85,10 @@ async function findMmdebstrap(folder: string): Promise<string[]> {
   return ['env', `PATH=${programs}:${process.env['PATH']}`, join(programs, 'mmdebstrap')];
 }
 
-/** Returns apt source lines for the mirrors that this machine uses. If there are none, mmdebstrap uses Debian's default mirror. */
+/**
+ * Returns apt source lines for the mirrors that this machine uses. If there are none, mmdebstrap uses
+ * Debian's default mirror.
+ */
 async function sources(): Promise<string[]> {
   const [main, security] = await Promise.all(
     ['Debian', 'Debian-Security'].map(async (label) => {

@@ -17,10 +17,13 @@ export const NATIVE_PLATFORM = { DOCKER_DEFAULT_PLATFORM: '' };
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** Runs `docker build` in a folder, and returns whether it succeeded. Its output is printed only if it fails. */
+/**
+ * Runs `docker build` in a folder, and returns whether it succeeded. Its output is printed only if it fails.
+ */
 export async function buildImage(context: string, build: ImageBuild): Promise<boolean> {
   const { isPodman, isInVm } = await engineKind();
-  // BuildKit needs a plugin that may be missing, and podman does not have it. The classic builder is always available.
+  // BuildKit needs a plugin that may be missing, and podman does not have it. The classic builder is always
+  // available.
   const hasBuildKit =
     process.env['DOCKER_BUILDKIT'] !== '0' &&
     (await tryRun(['docker', 'buildx', 'version'])) !== undefined &&
@@ -40,8 +43,8 @@ export async function buildImage(context: string, build: ImageBuild): Promise<bo
 }
 
 /**
- * Returns the `docker build` command and its environment, without side effects. Proxies are passed in environment variables, because their
- * passwords would be visible on the command line.
+ * Returns the `docker build` command and its environment, without side effects. Proxies are passed in
+ * environment variables, because their passwords would be visible on the command line.
  */
 export function buildCommand(
   { dockerfile, image, base, npmUrls = [] }: ImageBuild,
@@ -54,8 +57,8 @@ export function buildCommand(
   const variables = Object.entries(proxyVariables(proxies)).flatMap(([name, value]) =>
     [name, name.toLowerCase()].map((each) => [each, isInVm ? seenFromVm(value) : value] as const),
   );
-  // Use the host network to reach a proxy or registry on loopback. That does not work if the engine runs in a VM, where the host network is
-  // the VM's.
+  // Use the host network to reach a proxy or registry on loopback. That does not work if the engine runs in a
+  // VM, where the host network is the VM's.
   const needsMachine = !isInVm && [proxies.httpProxy, proxies.httpsProxy, ...npmUrls].some(isLoopbackUrl);
   const words = [
     'build',

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Installs Debian packages into kubelab's image, unless the base image already has the programs (images/copied-base.ts).
+# Installs Debian packages into kubelab's image, unless the base image already has the programs
+# (images/copied-base.ts).
 set -e
 command -v dockerd >/dev/null && exit 0
 export DEBIAN_FRONTEND=noninteractive

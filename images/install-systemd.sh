@@ -1,6 +1,7 @@
 #!/bin/sh
-# Adds the packages that "kubelab up --init systemd" needs to kubelab's image. Units and settings are written later, when a node boots
-# (packages/node/src/systemd), so that changing them does not require reinstalling the packages.
+# Adds the packages that "kubelab up --init systemd" needs to kubelab's image. Units and settings are written
+# later, when a node boots (packages/node/src/systemd), so that changing them does not require reinstalling
+# the packages.
 set -e
 [ "$NODE_INIT" = systemd ] || exit 0
 command -v apt-get >/dev/null || { echo '"--init systemd" needs a base image with apt: set NODE_BASE to one' >&2; exit 1; }
@@ -15,8 +16,8 @@ apt-get download etcd-server
 dpkg-deb --fsys-tarfile etcd-server_*.deb | tar -C / -xf - ./usr/bin/etcdutl
 rm -rf etcd-server_*.deb /var/lib/apt/lists/*
 
-# Remove files that must not be shared: each lab has its own SSH host key, and each node has its own machine ID and containerd
-# configuration.
+# Remove files that must not be shared: each lab has its own SSH host key, and each node has its own machine
+# ID and containerd configuration.
 rm -f /etc/ssh/ssh_host_* /etc/machine-id /var/lib/dbus/machine-id /etc/containerd/config.toml
 # Make pam_loginuid optional, because a container is not allowed to change its login user ID.
 sed -i '/pam_loginuid/s/required/optional/' /etc/pam.d/cron /etc/pam.d/sshd

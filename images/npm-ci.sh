@@ -1,6 +1,6 @@
 #!/bin/sh
-# Runs "npm ci" with the given flags. It first sends a single request, because "npm ci" hangs instead of failing
-# if a proxy rejects its connections (npm/cli#9386).
+# Runs "npm ci" with the given flags. It first sends a single request, because "npm ci" hangs instead of
+# failing if a proxy rejects its connections (npm/cli#9386).
 if ! output=$(npm view --no-update-notifier yaml name 2>&1); then
   # A 404 comes from the registry, so the connection works.
   case $output in

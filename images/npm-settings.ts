@@ -42,7 +42,10 @@ export async function readNpmSettings(): Promise<NpmSettings> {
   };
 }
 
-/** Returns an npmrc with the registry and proxy settings, and credentials for only those registries. Has no side effects. */
+/**
+ * Returns an npmrc with the registry and proxy settings, and credentials for only those registries. Has no
+ * side effects.
+ */
 export function npmrcForBuild(
   config: Readonly<Record<string, unknown>>,
   files: readonly string[],
@@ -61,8 +64,8 @@ export function npmrcForBuild(
 }
 
 /**
- * Writes npm's settings and the private CA certificates to `.cache/machine` in the checkout, so that Compose can use them too. Returns
- * npm's registry and proxy URLs.
+ * Writes npm's settings and the private CA certificates to `.cache/machine` in the checkout, so that Compose
+ * can use them too. Returns npm's registry and proxy URLs.
  */
 export async function writeMachineSettings(): Promise<string[]> {
   const folder = join(import.meta.dirname, '../.cache/machine');

@@ -11,8 +11,9 @@ import { IMAGE_BUNDLES, stagedName } from './compile.ts';
 /**
  * Prepares the Docker build context. Usage: `node images/sort-context.ts FOLDER`.
  *
- * The script fixes up the context in place, and writes the inputs of later build stages to the `manifests`, `machine` and `steps`
- * subfolders of FOLDER. It is the first build step, so no npm packages are installed yet.
+ * The script fixes up the context in place, and writes the inputs of later build stages to the `manifests`,
+ * `machine` and `steps` subfolders of FOLDER. It is the first build step, so no npm packages are installed
+ * yet.
  */
 const ROOT = resolve(import.meta.dirname, '..');
 const PAGE = join(ROOT, 'packages/dashboard/dist');
@@ -26,8 +27,8 @@ for (const script of globSync('{images,packages}/**/*.sh', { cwd: ROOT }))
 for (const file of globSync(['package.json', 'package-lock.json', 'packages/*/package.json'], { cwd: ROOT }))
   await cp(join(ROOT, file), join(target, 'manifests', file));
 
-// Combine the certificates and npm settings from two sources: `.cache/machine`, which `npm run images` writes, and files that users add to
-// the checkout by hand.
+// Combine the certificates and npm settings from two sources: `.cache/machine`, which `npm run images`
+// writes, and files that users add to the checkout by hand.
 await mkdir(join(target, 'machine'));
 const authorities = [await textOf('.cache/machine/authorities.pem'), ...authoritiesOfCheckout()];
 await writeFile(join(target, 'machine/authorities.pem'), authorities.join(''));
@@ -44,7 +45,7 @@ await mkdir(join(target, 'steps'));
 for (const [folder] of [...isCurrent].filter(([, current]) => !current)) {
   await removeTree(folder);
   await mkdir(folder, { recursive: true });
-  // Request the compile step, unless the base image already includes the dependencies. Such an image has no npm, so it cannot compile. Its
-  // components then run from source, and the lab has no dashboard.
+  // Request the compile step, unless the base image already includes the dependencies. Such an image has no
+  // npm, so it cannot compile. Its components then run from source, and the lab has no dashboard.
   if (!existsSync(join(ROOT, 'node_modules'))) await writeFile(join(target, 'steps/compile'), '');
 }

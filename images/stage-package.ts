@@ -8,8 +8,8 @@ interface Manifest {
 
 /**
  * Copies an installed package to `node_modules/kubelab` in `target`, with the dependencies that Node.js would
- * find for it. Package managers arrange those differently, so the copy has its own layout: the first version of
- * a package is at the top, and any other version is linked into the packages that use it.
+ * find for it. Package managers arrange those differently, so the copy has its own layout: the first version
+ * of a package is at the top, and any other version is linked into the packages that use it.
  */
 export async function stagePackage(root: string, target: string): Promise<void> {
   const top = join(target, 'node_modules');

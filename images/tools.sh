@@ -1,6 +1,7 @@
 #!/bin/sh
-# The entry point of Compose's services "kubelab", "kubectl" and "shell": tools.sh kubelab|kubectl|shell ARGUMENT...
-# It runs the tool as the owner of the clone, so that the files that it writes belong to that user.
+# The entry point of Compose's services "kubelab", "kubectl" and "shell": tools.sh kubelab|kubectl|shell
+# ARGUMENT... It runs the tool as the owner of the clone, so that the files that it writes belong to that
+# user.
 set -e
 tool=$1
 shift
@@ -9,7 +10,8 @@ project=$KUBELAB_COMPOSE_FOLDER
 uid=$(stat -c %u "$project/docker-compose.yml") gid=$(stat -c %g "$project/docker-compose.yml")
 groups=$(stat -c %g /var/run/docker.sock 2>/dev/null || echo "$gid")
 
-# The home folder keeps Helm, its repositories, kubectl's cache and the shell's history between two containers.
+# The home folder keeps Helm, its repositories, kubectl's cache and the shell's history between two
+# containers.
 export HOME="$project/lab/home" KUBECONFIG="$project/lab/kubeconfig"
 [ -f "$KUBECONFIG" ] || [ -d "$HOME" ] || HOME=/tmp
 

@@ -1,4 +1,7 @@
-/** Checks that each API field is either a known gap or listed in `api-fields.yaml`, so that no field is accepted and silently ignored. */
+/**
+ * Checks that each API field is either a known gap or listed in `api-fields.yaml`, so that no field is
+ * accepted and silently ignored.
+ */
 import assert from 'node:assert/strict';
 import { globSync } from 'node:fs';
 import { test } from 'node:test';
@@ -19,7 +22,10 @@ const SHARED_TYPES = definitionNames().filter((type) =>
   definitionOf(type).id.startsWith('io.k8s.apimachinery.'),
 );
 
-/** Enum fields that are exempt from the check that each value appears in some component's code. Each entry gives the reason. */
+/**
+ * Enum fields that are exempt from the check that each value appears in some component's code. Each entry
+ * gives the reason.
+ */
 const UNNAMED_VALUES: Readonly<Record<string, string>> = {
   'PersistentVolumeClaimStatus.accessModes': 'they are copied from the volume',
   'PersistentVolumeClaimStatus.allocatedResourceStatuses': "the CSI driver's resizer sets the other values",
@@ -48,7 +54,10 @@ const valuesOf = (type: string, name: string): string[] => ENUMS[definitionOf(ty
 type FieldsOf = (type: string) => ReadonlyMap<string, Field>;
 const todaysFields: FieldsOf = (type) => definitionOf(type).fields;
 
-/** Returns the fields of some types and of the types below them. It does not descend into a field for which `stopsAt` is true. */
+/**
+ * Returns the fields of some types and of the types below them. It does not descend into a field for which
+ * `stopsAt` is true.
+ */
 function fieldsBelow(
   roots: readonly string[],
   fieldsOf: FieldsOf,
@@ -74,7 +83,10 @@ const STORED_TYPES = everyResource.flatMap((resource) => {
   return [schema, ...subresources.flatMap((subresource) => subresource.schema ?? [])];
 });
 
-/** Returns the fields that must be listed: those of each kind's storage version, except the subfields of a field that has no effect. */
+/**
+ * Returns the fields that must be listed: those of each kind's storage version, except the subfields of a
+ * field that has no effect.
+ */
 function fieldsToList(fieldsOf: FieldsOf) {
   const isOpaque = (type: string, name: string) =>
     gapsOf(type, name).some(isTotal) || NOT_PLACES.has(places.get(`${type}.${name}`) ?? '');
@@ -84,7 +96,10 @@ const toList = fieldsToList(todaysFields);
 
 const words = new Map<string, ReadonlySet<string>>();
 
-/** Returns the words that occur in a package's or folder's code, excluding tests, comments and generated files. */
+/**
+ * Returns the words that occur in a package's or folder's code, excluding tests, comments and generated
+ * files.
+ */
 function wordsOf(place: string): ReadonlySet<string> {
   const [pkg = '', ...folders] = place.split('/');
   const found =
@@ -102,15 +117,18 @@ function wordsOf(place: string): ReadonlySet<string> {
 function unlistedFields(fieldsOf: FieldsOf): string[] {
   const missing = fieldsToList(fieldsOf).filter(({ type, name, id, isSection }) => {
     if (isSection || places.has(id)) return false;
-    // Skip a field that has only two possible values if one of them is listed in GAPS. The other value is then the default, which needs no
-    // implementation.
+    // Skip a field that has only two possible values if one of them is listed in GAPS. The other value is
+    // then the default, which needs no implementation.
     const hasTwoValues = fieldsOf(type).get(name)?.type === 'boolean' || valuesOf(type, name).length === 2;
     return !gapsOf(type, name).some((gap) => isTotal(gap) || hasTwoValues);
   });
   return missing.map(({ id }) => id);
 }
 
-/** Returns the fields of the other API versions that the storage version lacks, and that no conversion mentions. */
+/**
+ * Returns the fields of the other API versions that the storage version lacks, and that no conversion
+ * mentions.
+ */
 function unconvertedFields(fieldsOf: FieldsOf): string[] {
   const lost = everyResource.flatMap((resource) => {
     const stored = storedVersionOf(resource);

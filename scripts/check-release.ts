@@ -1,6 +1,7 @@
 /**
- * Checks a release: `npm run release:check [-- --driver NAME]`. It packs the current commit, installs the archive and the commit's git URL
- * outside the checkout, and uses each installation as a user would. The archive stays in the checkout, so that it can be published.
+ * Checks a release: `npm run release:check [-- --driver NAME]`. It packs the current commit, installs the
+ * archive and the commit's git URL outside the checkout, and uses each installation as a user would. The
+ * archive stays in the checkout, so that it can be published.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
@@ -23,7 +24,10 @@ const { version } = packageFile;
 
 const git = async (...words: string[]) => (await runIn(ROOT, ['git', ...words])).trim();
 
-/** A shell operator that creates a Secret for each ConfigMap with the label `wants=secret`. It is idempotent, so a crash does no harm. */
+/**
+ * A shell operator that creates a Secret for each ConfigMap with the label `wants=secret`. It is idempotent,
+ * so a crash does no harm.
+ */
 const OPERATOR = `while :; do
   for name in $(kubectl get configmaps -l wants=secret -o 'jsonpath={.items[*].metadata.name}'); do
     kubectl get secret "$name" || kubectl create secret generic "$name"
@@ -119,7 +123,8 @@ assert.ok(!heading.includes('unreleased'), `CHANGELOG.md needs the heading "## $
 const url = `git+${pathToFileURL(ROOT).href}#${await git('rev-parse', 'HEAD')}`;
 
 checkInstallation('its archive', () => pack(ROOT), flags.driver);
-// Test this installation with hollow nodes only. It has the same code as the archive, which was already tested with the selected driver.
+// Test this installation with hollow nodes only. It has the same code as the archive, which was already
+// tested with the selected driver.
 checkInstallation(
   'its git URL under the oldest supported Node.js',
   async (folder) => {

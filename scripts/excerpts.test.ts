@@ -6,7 +6,10 @@ import { documentPaths, excerptsOfSources, namesIn, read, ROOT, woven } from './
 
 const excerpts = excerptsOfSources();
 
-/** A lesson names a region in a link, `[text](../../packages/…/file.ts#region)`, and the lesson player shows that region. */
+/**
+ * A lesson names a region in a link, `[text](../../packages/…/file.ts#region)`, and the lesson player shows
+ * that region.
+ */
 const lessonLinks = globSync('lessons/**/*.md', { cwd: ROOT }).flatMap((page) =>
   [...read(page).matchAll(/\]\((\.[^)#]+)(?:#([^)]+))?\)/g)].map(([, link = '', region]) => ({
     page,

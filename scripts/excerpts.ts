@@ -1,6 +1,7 @@
 /**
- * Inserts source code excerpts into documents. A source file marks an excerpt with the lines `// #region NAME` and `// #endregion`. A
- * document shows it between `<!-- excerpt: NAME -->` and `<!-- /excerpt -->`.
+ * Inserts source code excerpts into documents. A source file marks an excerpt with the lines
+ * `// #region NAME` and `// #endregion`. A document shows it between `<!-- excerpt: NAME -->` and
+ * `<!-- /excerpt -->`.
  */
 import { globSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';

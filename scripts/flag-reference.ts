@@ -1,4 +1,7 @@
-/** Converts `--help` texts, which are generated from the declarations of the flags, to the Markdown of the reference pages. */
+/**
+ * Converts `--help` texts, which are generated from the declarations of the flags, to the Markdown of the
+ * reference pages.
+ */
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 

@@ -1,4 +1,7 @@
-/** Tables that `npm run weave` generates from the sources. A document shows one between `<!-- table: NAME -->` and `<!-- /table -->`. */
+/**
+ * Tables that `npm run weave` generates from the sources. A document shows one between `<!-- table: NAME -->`
+ * and `<!-- /table -->`.
+ */
 import { definitionNames, definitionOf } from '@kubelab/api/server';
 import { type Feature, FEATURE_GAPS, KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
 import { type Choice, REQUIREMENTS } from '@kubelab/lab/plan';
@@ -20,8 +23,8 @@ type Rows = readonly (readonly string[])[];
 const codes = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
 
 /**
- * Reads `api-fields.yaml`. Its top-level keys are components, or special categories such as `stored-for-others`. Each one maps type names
- * to space-separated field names.
+ * Reads `api-fields.yaml`. Its top-level keys are components, or special categories such as
+ * `stored-for-others`. Each one maps type names to space-separated field names.
  */
 export function listedFields(): Record<string, Record<string, string>> {
   return parse(read('scripts/api-fields.yaml')) as Record<string, Record<string, string>>;

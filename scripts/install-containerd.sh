@@ -1,6 +1,7 @@
 #!/bin/sh
-# Installs containerd 2 (from Debian 14) and a runc that supports user namespaces (from conda-forge) into .cache/containerd/bin, for the
-# long tests. Debian 14's own runc needs a newer C library than Debian 12 has. Nothing is installed outside that folder.
+# Installs containerd 2 (from Debian 14) and a runc that supports user namespaces (from conda-forge) into
+# .cache/containerd/bin, for the long tests. Debian 14's own runc needs a newer C library than Debian 12 has.
+# Nothing is installed outside that folder.
 set -e
 cd "$(dirname "$0")/.."
 folder=$PWD/.cache/containerd

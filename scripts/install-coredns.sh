@@ -1,5 +1,6 @@
 #!/bin/sh
-# Installs CoreDNS from conda-forge into .cache/coredns/bin, for the long test that compares cluster DNS with it.
+# Installs CoreDNS from conda-forge into .cache/coredns/bin, for the long test that compares cluster DNS with
+# it.
 set -e
 cd "$(dirname "$0")/.."
 folder=$PWD/.cache/coredns

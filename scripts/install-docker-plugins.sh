@@ -1,6 +1,6 @@
 #!/bin/sh
-# Installs the BuildKit (buildx) and Compose 2 plugins of the Docker client for the tests. Debian 12 has neither, so they are extracted from
-# Debian 13's packages, using this machine's apt mirror.
+# Installs the BuildKit (buildx) and Compose 2 plugins of the Docker client for the tests. Debian 12 has
+# neither, so they are extracted from Debian 13's packages, using this machine's apt mirror.
 set -e
 missing=
 for plugin in buildx compose; do

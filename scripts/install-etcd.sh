@@ -1,6 +1,7 @@
 #!/bin/sh
-# Unpacks etcd 3.5 into .cache/etcd/usr/bin, for the tests that compare etcd-lite with it. Debian 14's release has
-# the authorization fixes that some tests need. Debian 13's is used if that one cannot be installed or run.
+# Unpacks etcd 3.5 into .cache/etcd/usr/bin, for the tests that compare etcd-lite with it. Debian 14's release
+# has the authorization fixes that some tests need. Debian 13's is used if that one cannot be installed or
+# run.
 set -e
 cd "$(dirname "$0")/.."
 folder=$PWD/.cache/etcd

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Installs Kubernetes 1.34 (from conda-forge) and etcd 3.5 (from Debian) into .cache/upstream/bin, for "kubelab up --upstream" and its
-# tests. Nothing is installed outside .cache, and nothing is started.
+# Installs Kubernetes 1.34 (from conda-forge) and etcd 3.5 (from Debian) into .cache/upstream/bin, for
+# "kubelab up --upstream" and its tests. Nothing is installed outside .cache, and nothing is started.
 set -e
 cd "$(dirname "$0")/.."
 folder=$PWD/.cache/upstream

@@ -8,8 +8,8 @@ import { test } from 'node:test';
 const ROOT = resolve(import.meta.dirname, '..');
 
 /**
- * Removes an optional part by deleting its folder and its lines in `parts.ts`. This undoes the steps for adding a part in
- * docs/internals/developing.md.
+ * Removes an optional part by deleting its folder and its lines in `parts.ts`. This undoes the steps for
+ * adding a part in docs/internals/developing.md.
  */
 function removePart(folder: string): void {
   const list = join(dirname(folder), 'parts.ts');

@@ -1,6 +1,7 @@
 /**
- * Prints the `--help` text of every command or of every component, each after a line `=== NAME`: `print-help.ts commands|components`.
- * This is a separate program because components change process-wide settings, even to print their help.
+ * Prints the `--help` text of every command or of every component, each after a line `=== NAME`:
+ * `print-help.ts commands|components`. This is a separate program because components change process-wide
+ * settings, even to print their help.
  */
 import { main } from '@kubelab/cli';
 import { COMMANDS } from '../packages/cli/src/commands/index.ts';

@@ -1,4 +1,7 @@
-/** The README quotes figures from other pages. These tests fail when one of those changes and the README does not. */
+/**
+ * The README quotes figures from other pages. These tests fail when one of those changes and the README does
+ * not.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { read } from './excerpts.ts';

@@ -28,7 +28,9 @@ const COPIED = [
   'packages/component-base/src/testing/internal-errors.ts',
 ];
 
-/** Each file logs its start and end. It waits or fails while `.cache/hold-NAME` or `.cache/fail-NAME` exists. */
+/**
+ * Each file logs its start and end. It waits or fails while `.cache/hold-NAME` or `.cache/fail-NAME` exists.
+ */
 const fixture = (name: string) => `
   import { appendFileSync, existsSync } from 'node:fs';
   import { test } from 'node:test';

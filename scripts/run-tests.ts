@@ -1,7 +1,7 @@
 /**
- * Runs the tests: `run-tests.ts [LANE] [WORD...] [--case PATTERN] [--jobs N] [--coverage] [--resume] [--failed]
- * [--shard INDEX/COUNT]`. Words select files by their paths, and `--case` selects tests by their titles, which in
- * `unit` include the file's path. docs/internals/testing.md describes the other flags.
+ * Runs the tests: `run-tests.ts [LANE] [WORD...] [--case PATTERN] [--jobs N] [--coverage] [--resume]
+ * [--failed] [--shard INDEX/COUNT]`. Words select files by their paths, and `--case` selects tests by their
+ * titles, which in `unit` include the file's path. docs/internals/testing.md describes the other flags.
  * Without a lane it runs what `npm test` runs: the checks, `unit` and `smoke`.
  *
  * A file's suffix decides its lane: `unit` (no lab), `smoke` (two small labs), `e2e` (the gate: each driver,
@@ -37,7 +37,10 @@ const FILE_MINUTES_MAX: Readonly<Record<Lane, number>> = {
   guest: 300,
 };
 
-/** How many test processes run at once. Unit tests and long tests spend much of their time waiting, so more of them can run in parallel. */
+/**
+ * How many test processes run at once. Unit tests and long tests spend much of their time waiting, so more of
+ * them can run in parallel.
+ */
 const JOBS: Readonly<Record<Lane, number>> = {
   unit: availableParallelism() + 2,
   smoke: 1,
@@ -89,7 +92,10 @@ function count(file: string, saved: SavedResult): void {
   if (saved.result === 'flaky') summary.flaky(saved.earlierFailures);
 }
 
-/** Returns the files that `--resume` and `--failed` run. With `--resume`, the others count with their saved results. */
+/**
+ * Returns the files that `--resume` and `--failed` run. With `--resume`, the others count with their saved
+ * results.
+ */
 function remaining(lane: Lane, files: readonly string[]): string[] {
   const commit = currentCommit();
   if (flags.resume && commit === undefined) exitWithUsageError('--resume needs a git checkout');
@@ -115,7 +121,8 @@ async function runInOrder(lane: Lane, files: readonly string[]): Promise<void> {
 }
 
 /**
- * Runs the batches in parallel, and prints the results of each process when it exits. One job slot stays reserved until `busy` resolves.
+ * Runs the batches in parallel, and prints the results of each process when it exits. One job slot stays
+ * reserved until `busy` resolves.
  */
 async function runInParallel(
   lane: Lane,
@@ -154,8 +161,9 @@ async function runLane(lane: Lane, busy?: Promise<void>): Promise<void> {
 }
 
 /**
- * Runs `npm run check`, the unit tests and the smoke test. The smoke test spends most of its time waiting, so it runs in parallel with the
- * other two. The load of starting its lab coincides with `npm run check`, which cannot time out.
+ * Runs `npm run check`, the unit tests and the smoke test. The smoke test spends most of its time waiting, so
+ * it runs in parallel with the other two. The load of starting its lab coincides with `npm run check`, which
+ * cannot time out.
  */
 async function runDefault(): Promise<void> {
   const smoke = runInParallel('smoke', 1, [filesOf('smoke', [])]);
@@ -177,7 +185,8 @@ writeFileSync(runList, JSON.stringify({ folder: images } satisfies Leftover));
 // Remove the listener limit, because each call to `run` adds listeners to the process and its stdout.
 for (const emitter of [process, process.stdout]) emitter.setMaxListeners(0);
 
-// Bundled commands start several times faster. A run of unit tests alone is often too short to gain from that.
+// Bundled commands start several times faster. A run of unit tests alone is often too short to gain from
+// that.
 if (flags.lane === 'long' || flags.lane === undefined) {
   const { bundleMembers } = await import('@kubelab/lab/processes');
   const { kubelabCommand } = await import('@kubelab/lab/self');

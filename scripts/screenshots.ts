@@ -12,8 +12,10 @@ import { ROOT, TestLab } from '../tests/support/lab.ts';
 import { lessonsUnavailable } from '../tests/support/lessons.ts';
 
 /**
- * `npm run screenshots` starts its own labs and takes the manual's screenshots. Pass `board` or `lesson` to take only that set.
- * - `board`: a healthy cluster, that cluster ten seconds after a node was killed, and a recording. Hollow nodes are sufficient.
+ * `npm run screenshots` starts its own labs and takes the manual's screenshots. Pass `board` or `lesson` to
+ * take only that set.
+ * - `board`: a healthy cluster, that cluster ten seconds after a node was killed, and a recording. Hollow
+ *   nodes are sufficient.
  * - `lesson`: a lesson step next to the board. The lesson's terminal needs a driver with containers.
  */
 const TARGET = resolve(import.meta.dirname, '../docs/images');

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Runs the tests in a virtual machine (docs/internals/testing.md), after installing what they need. Arguments name the parts to run.
+# Runs the tests in a virtual machine (docs/internals/testing.md), after installing what they need. Arguments
+# name the parts to run.
 set -e
 cd "$(dirname "$0")/.."
 if [ "$(uname -sm)" != "Linux x86_64" ] || [ "$(id -u)" != 0 ]; then

@@ -1,7 +1,7 @@
 #!/bin/sh
 # test.sh [LANE] [WORD...]
-# Installs the tools that a lane (a group of tests, see run-tests.ts) needs, and runs its tests. Without a lane, it does what `npm test`
-# does.
+# Installs the tools that a lane (a group of tests, see run-tests.ts) needs, and runs its tests. Without a
+# lane, it does what `npm test` does.
 set -e
 cd "$(dirname "$0")/.."
 ./kubelab help >/dev/null   # installs the dependencies and finds the right Node
@@ -14,7 +14,8 @@ export NODE_COMPILE_CACHE="${NODE_COMPILE_CACHE:-$PWD/node_modules/.cache/kubela
 
 lane=${1:-}
 
-# Concurrent test runs take turns installing. apt must not inherit file descriptor 9, because a daemon that apt starts would keep the lock.
+# Concurrent test runs take turns installing. apt must not inherit file descriptor 9, because a daemon that
+# apt starts would keep the lock.
 exec 9<scripts/test.sh
 ! command -v flock >/dev/null 2>&1 || flock 9
 
@@ -24,8 +25,8 @@ if [ "$lane" = beside ]; then
   exec node scripts/run-tests.ts "$@" 9<&-
 fi
 
-# Each program is listed as COMMAND:PACKAGE. Without root or apt, missing programs are not installed, and the tests that need them are
-# skipped.
+# Each program is listed as COMMAND:PACKAGE. Without root or apt, missing programs are not installed, and the
+# tests that need them are skipped.
 programs='dockerd:docker.io nft:nftables iptables:iptables ip:iproute2 busybox:busybox-static jq:jq setfattr:attr curl:curl shellcheck:shellcheck chromium:chromium'
 packages=libfaketime
 # A unit test runs the pause program of the other architecture, and CI does not allow it to be skipped.

@@ -19,12 +19,16 @@ import {
   upwardImports,
 } from './tidy/structure.ts';
 
-/** Project rules that no linter checks: layers, package structure, pure cores, and documented and tested invariants. */
+/**
+ * Project rules that no linter checks: layers, package structure, pure cores, and documented and tested
+ * invariants.
+ */
 const ROOT = resolve(import.meta.dirname, '..');
 const PACKAGES = join(ROOT, 'packages');
 
 /**
- * The layer of each package. A package may only import from lower layers, except that packages in layer 0 may also import `component-base`.
+ * The layer of each package. A package may only import from lower layers, except that packages in layer 0 may
+ * also import `component-base`.
  */
 const LAYERS: Readonly<Record<string, number>> = {
   'component-base': 0,
@@ -125,8 +129,8 @@ suite('tidy', () => {
   }
 
   test('the dashboard is not used as a library', () => {
-    // Two imports are allowed: the supervisor needs one to run the dashboard, and recordings need the other to embed the dashboard's built
-    // UI.
+    // Two imports are allowed: the supervisor needs one to run the dashboard, and recordings need the other
+    // to embed the dashboard's built UI.
     const allowed = new Set(['@kubelab/dashboard/member', '@kubelab/dashboard/recording-template']);
     const wrong = everything.flatMap((file) =>
       importsOf(file)
@@ -208,7 +212,8 @@ suite('tidy', () => {
   test('core folders do no I/O and read no clock', () => {
     const banned =
       /from 'node:(fs|net|http|https|http2|tls|dgram|child_process|dns|worker_threads)|Date\.now\(|Math\.random\(|performance\.now\(|setTimeout\(|setInterval\(|process\.(env|argv)/;
-    // Skip `kinds/core`: it is named after the Kubernetes core API group, so the rule for `core` folders does not apply.
+    // Skip `kinds/core`: it is named after the Kubernetes core API group, so the rule for `core` folders does
+    // not apply.
     const wrong = sources
       .filter(({ path, text }) => /(?<!kinds)\/core\//.test(path) && banned.test(text))
       .map(({ path }) => path);
@@ -280,13 +285,13 @@ suite('tidy', () => {
       const ids = idsIn(readFileSync(readme, 'utf8'));
       const own = everything.filter(({ path }) => path.startsWith(`${pkg}/`));
       for (const id of ids) {
-        // Look for the invariant's ID in every file except `.test.ts` files. Test helpers are searched too, because an invariant that spans
-        // several members can only be asserted by such a helper.
+        // Look for the invariant's ID in every file except `.test.ts` files. Test helpers are searched too,
+        // because an invariant that spans several members can only be asserted by such a helper.
         const isAsserted = new RegExp(`\\b${id}\\b`);
         if (!own.some(({ path, text }) => !path.endsWith('.test.ts') && isAsserted.test(text)))
           wrong.push(`${pkg}: ${id} is not in the code`);
-        // Treat a string as a test title if it contains the invariant's ID followed by some words. This also finds titles in table-driven
-        // tests.
+        // Treat a string as a test title if it contains the invariant's ID followed by some words. This also
+        // finds titles in table-driven tests.
         const isTitle = new RegExp(`['"\`][^'"\`\\n]*\\b${id}\\b[^'"\`\\n]* [a-z]+`);
         if (!own.some(({ isTest, text }) => isTest && isTitle.test(text)))
           wrong.push(`${pkg}: ${id} is in no test's title`);
@@ -296,8 +301,8 @@ suite('tidy', () => {
   });
 
   test('the code checks a feature gate if and only if the gate is documented as having an effect', () => {
-    // Collect the feature gates that the code uses. A gate can appear in an `enabled()` call or in a `feature` field.
-    // In a file that uses the `Feature` type, table keys count too.
+    // Collect the feature gates that the code uses. A gate can appear in an `enabled()` call or in a
+    // `feature` field. In a file that uses the `Feature` type, table keys count too.
     const asked = sources
       .filter(({ pkg }) => pkg !== 'component-base')
       .flatMap(({ text }) => [

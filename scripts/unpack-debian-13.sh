@@ -1,7 +1,7 @@
 #!/bin/sh
 # unpack-debian-13.sh FOLDER PACKAGE…
-# Unpacks packages of Debian 13 into FOLDER, from the mirror that this machine's apt uses, or from Debian's public
-# archive on Ubuntu. The packages are not installed.
+# Unpacks packages of Debian 13 into FOLDER, from the mirror that this machine's apt uses, or from Debian's
+# public archive on Ubuntu. The packages are not installed.
 # DEBIAN_SUITE selects another release.
 set -e
 mkdir -p "$1"

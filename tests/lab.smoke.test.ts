@@ -14,9 +14,9 @@ import type { Pod } from './support/objects.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from './support/test-image.ts';
 
 /**
- * Smoke test on the only full lab that `npm test` starts. It covers containers, kubectl, killing a node, and the dashboard in a browser. The lab
- * uses the `netns` driver, which needs no node image. Where that driver cannot run, the lab has hollow nodes, and the tests that need
- * containers are skipped.
+ * Smoke test on the only full lab that `npm test` starts. It covers containers, kubectl, killing a node, and
+ * the dashboard in a browser. The lab uses the `netns` driver, which needs no node image. Where that driver
+ * cannot run, the lab has hollow nodes, and the tests that need containers are skipped.
  */
 const kubectl = [...installedKubectls(['1.33', '1.32', '1.31', '1.30']).values()][0];
 const busybox = findBusybox();
@@ -39,7 +39,9 @@ function unavailable(): string | false {
   return false;
 }
 
-/** The timeout is long, because an action that is quick on an idle machine may take a minute on a busy one. */
+/**
+ * The timeout is long, because an action that is quick on an idle machine may take a minute on a busy one.
+ */
 const WAIT_MS = 60_000;
 const soon = <T>(what: string, check: () => Promise<T>) => eventually(what, check, WAIT_MS, 100);
 
@@ -59,7 +61,10 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
   /** A later test may evict a pod that has no controller, and `why` would then report that it is lost. */
   const removeBarePod = (name: string) => lab.kubectlOk(['delete', 'pod', name, '--now']);
 
-  /** Waits until all nodes are back. This is the slowest step, because a restarted node has to start its container engine. */
+  /**
+   * Waits until all nodes are back. This is the slowest step, because a restarted node has to start its
+   * container engine.
+   */
   const allNodesBack = () =>
     eventually(
       'all nodes are back',
@@ -245,12 +250,14 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
       await lab.kubectlOk(['scale', 'deployment/web', '--replicas=1']);
       const bar = page.getByLabel('Point in time');
       const end = Number(await bar.getAttribute('max'));
-      // Go back to three seconds before the pods were deleted. The margin is needed because the time bar moves in whole seconds.
+      // Go back to three seconds before the pods were deleted. The margin is needed because the time bar
+      // moves in whole seconds.
       const secondsAgo = Math.ceil((performance.now() - scaledMs) / 1000) + 3;
       await bar.fill(String(end - 1000 * secondsAgo));
       const shown = await page.locator('.time-shown small').innerText();
       const revision = /\d+/.exec(shown)?.[0] ?? '';
-      // List only the `default` namespace, because the board does not show the pods that stand in for the lab's components.
+      // List only the `default` namespace, because the board does not show the pods that stand in for the
+      // lab's components.
       const path = `/api/v1/namespaces/default/pods?resourceVersion=${revision}&resourceVersionMatch=Exact`;
       const { items } = JSON.parse(await lab.kubectlOk(['get', '--raw', path])) as { items: Pod[] };
       assert.ok(items.length > 1, path);
@@ -287,8 +294,8 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
         await page.getByText(answer).waitFor();
       }
       assert.match(await lab.ok(['saves']), /^by-page /m);
-      // Wait until four seconds have passed since the save. The dashboard's time bar needs this gap, because it moves in whole seconds and
-      // its times are only estimates, based on the nodes' Leases.
+      // Wait until four seconds have passed since the save. The dashboard's time bar needs this gap, because
+      // it moves in whole seconds and its times are only estimates, based on the nodes' Leases.
       await delay(Math.max(0, savedMs + 4000 - Date.now()));
       await lab.kubectlOk(['delete', 'deployment/web']);
       await page.click('text=Live');
@@ -358,7 +365,8 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
   );
 });
 
-// If a browser or kubectl is missing, run this test instead. It checks that a lab works using only kubelab's CLI.
+// If a browser or kubectl is missing, run this test instead. It checks that a lab works using only kubelab's
+// CLI.
 if (unavailable() !== false)
   test('the pods of the demo are replaced when their node is killed', async (t) => {
     const lab = new TestLab('smoke');

@@ -6,8 +6,9 @@ import { cpuMs, PODS, SERVERS, settledCpuMs, type Trial } from './trial.ts';
 const DEPLOYMENTS = '/apis/apps/v1/namespaces/default/deployments';
 
 /**
- * Measures the cost of creating and deleting a Deployment. All controllers are running, but the scheduler is not. A one-pod Deployment is
- * created and garbage-collected first, so that the controllers' startup time is not measured.
+ * Measures the cost of creating and deleting a Deployment. All controllers are running, but the scheduler is
+ * not. A one-pod Deployment is created and garbage-collected first, so that the controllers' startup time is
+ * not measured.
  */
 export const deployment: Trial = {
   figures: {

@@ -21,14 +21,18 @@ const START_MS = 120_000;
 const STOP_MS = 5000;
 const LOG_CHARACTERS_MAX = 300;
 
-/** The environment variables that `./kubelab` sets for every process. They enable Node's compile cache and limit malloc to one arena. */
+/**
+ * The environment variables that `./kubelab` sets for every process. They enable Node's compile cache and
+ * limit malloc to one arena.
+ */
 const KUBELAB_ENVIRONMENT = {
   NODE_COMPILE_CACHE: fileURLToPath(new URL('../../node_modules/.cache/kubelab', import.meta.url)),
   MALLOC_ARENA_MAX: '1',
 };
 
 /**
- * Flags that lift upstream's client-side rate limits. The defaults are 50 requests per second for the scheduler and 20 for the controllers.
+ * Flags that lift upstream's client-side rate limits. The defaults are 50 requests per second for the
+ * scheduler and 20 for the controllers.
  */
 const UNLIMITED = { 'kube-api-qps': 10_000, 'kube-api-burst': 10_000 };
 
@@ -40,8 +44,8 @@ process.once('exit', () => {
 });
 
 /**
- * Runs etcd and an API server on the loopback interface, using either kubelab's or upstream's implementation. Both implementations get the
- * same flags, and use TLS as they would in a lab.
+ * Runs etcd and an API server on the loopback interface, using either kubelab's or upstream's implementation.
+ * Both implementations get the same flags, and use TLS as they would in a lab.
  */
 export class Plane {
   readonly wire: Wire;
@@ -58,7 +62,9 @@ export class Plane {
     this.wire = new Wire(loopback(rest), identity);
   }
 
-  /** Creates the certificates without starting anything. All components share one administrator certificate. */
+  /**
+   * Creates the certificates without starting anything. All components share one administrator certificate.
+   */
   static async prepare(side: Side): Promise<Plane> {
     const folder = await mkdtemp(join(tmpdir(), 'kubelab-bench-beside-'));
     const ports = [await freePort(), await freePort(), await freePort(), await freePort()];
@@ -121,7 +127,10 @@ export class Plane {
     );
   }
 
-  /** Starts a component that connects to the API server. kubelab's components use the gRPC port, as they do in a lab. */
+  /**
+   * Starts a component that connects to the API server. kubelab's components use the gRPC port, as they do in
+   * a lab.
+   */
   add(part: 'scheduler' | 'controller-manager', flags: Flags = {}): void {
     const plugins = part === 'scheduler' ? {} : { 'flex-volume-plugin-dir': this.#file('plugins') };
     this.#spawn(part, {
@@ -147,7 +156,8 @@ export class Plane {
   }
 
   /**
-   * Retries until `attempt` succeeds. If a component exits in the meantime, throws an error that includes the end of that component's log.
+   * Retries until `attempt` succeeds. If a component exits in the meantime, throws an error that includes the
+   * end of that component's log.
    */
   async until(what: string, attempt: () => Promise<unknown>): Promise<void> {
     const findEnded = () => [...this.#children].find(([, child]) => child.exitCode !== null)?.[0];
@@ -158,7 +168,10 @@ export class Plane {
     throw new Error(`${ended} (${this.#side}) has exited: ${log.trim().slice(-LOG_CHARACTERS_MAX)}`);
   }
 
-  /** Stops all components. kubelab's components get SIGTERM, so that they can write their profiles under `NODE_OPTIONS=--cpu-prof`. */
+  /**
+   * Stops all components. kubelab's components get SIGTERM, so that they can write their profiles under
+   * `NODE_OPTIONS=--cpu-prof`.
+   */
   async stop(): Promise<void> {
     this.wire.close();
     for (const child of [...this.#children.values()].reverse()) {

@@ -76,8 +76,8 @@ async function listMs(plane: Plane, accept: string): Promise<number> {
 }
 
 /**
- * Measures the CPU time per patch of a pod that `count` clients watch. Each patch is sent only after every watcher has received the
- * previous one, so that the API server cannot batch events.
+ * Measures the CPU time per patch of a pod that `count` clients watch. Each patch is sent only after every
+ * watcher has received the previous one, so that the API server cannot batch events.
  */
 async function changeMs(plane: Plane, format: Format, count: keyof typeof CHANGES): Promise<number> {
   const { wire } = plane;

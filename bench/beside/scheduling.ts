@@ -3,7 +3,10 @@ import { byWorkers, cpuMs, createPod, megabytes, PODS, SERVERS, settledCpuMs, ty
 
 const ZONES = 3;
 
-/** Measures the cost of scheduling new pods. One pod is scheduled before the measurement begins, to exclude the scheduler's startup. */
+/**
+ * Measures the cost of scheduling new pods. One pod is scheduled before the measurement begins, to exclude
+ * the scheduler's startup.
+ */
 export const scheduling: Trial = {
   figures: {
     scheduler: { what: 'scheduler, per pod', unit: 'ms', atMost: 0.5 },

@@ -18,7 +18,10 @@ export interface Figure {
   readonly atMost?: number;
 }
 
-/** A workload that runs on a fresh control plane. `figures` describes its result rows, keyed by the names that `--rows` accepts. */
+/**
+ * A workload that runs on a fresh control plane. `figures` describes its result rows, keyed by the names that
+ * `--rows` accepts.
+ */
 export interface Trial {
   readonly figures: Readonly<Record<string, Figure>>;
   /** Runs the workload and returns the value of each row. Rows that were not requested may be omitted. */
@@ -37,7 +40,9 @@ export async function cpuMs(plane: Plane, parts: readonly Part[]): Promise<numbe
   return (await totalOf(plane.pidsOf(parts), cpuNanoseconds)) / 1e6;
 }
 
-/** Waits until the components are idle and returns their total CPU time, so that deferred work is included. */
+/**
+ * Waits until the components are idle and returns their total CPU time, so that deferred work is included.
+ */
 export async function settledCpuMs(plane: Plane, parts: readonly Part[]): Promise<number> {
   let usedMs = await cpuMs(plane, parts);
   for (let i = 0, beforeMs = -Infinity; usedMs - beforeMs > QUIET_CPU_MS && i < QUIET_TRIES_MAX; i++) {
@@ -48,14 +53,16 @@ export async function settledCpuMs(plane: Plane, parts: readonly Part[]): Promis
 }
 
 /**
- * Returns the components' total resident set size (RSS) in MB. The proportional set size (PSS) would favour kubelab, because it would
- * charge part of the shared Node.js binary to the benchmark process.
+ * Returns the components' total resident set size (RSS) in MB. The proportional set size (PSS) would favour
+ * kubelab, because it would charge part of the shared Node.js binary to the benchmark process.
  */
 export async function megabytes(plane: Plane, parts: readonly Part[]): Promise<number> {
   return totalOf(plane.pidsOf(parts), rssMegabytes);
 }
 
-/** Calls `work` for each index from 0 to `count - 1`, using several concurrent workers as a controller would. */
+/**
+ * Calls `work` for each index from 0 to `count - 1`, using several concurrent workers as a controller would.
+ */
 export async function byWorkers(
   count: number,
   work: (i: number) => Promise<unknown>,

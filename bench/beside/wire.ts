@@ -21,8 +21,8 @@ export type Format = keyof typeof FORMATS;
 
 const WATCHES_PER_CONNECTION = 50;
 /**
- * Use the same HTTP/2 flow-control window sizes as client-go. With Node's defaults, the server would spend its time waiting for window
- * updates.
+ * Use the same HTTP/2 flow-control window sizes as client-go. With Node's defaults, the server would spend
+ * its time waiting for window updates.
  */
 const STREAM_WINDOW_BYTES = 4 * 1024 * 1024;
 const CONNECTION_WINDOW_BYTES = 1024 * 1024 * 1024;
@@ -40,7 +40,8 @@ export class Wire {
   }
 
   /**
-   * Sends a request and resolves with the chunks of the response body. Throws if the request fails or the response has the wrong format.
+   * Sends a request and resolves with the chunks of the response body. Throws if the request fails or the
+   * response has the wrong format.
    */
   async send(
     method: string,
@@ -64,9 +65,9 @@ export class Wire {
   }
 
   /**
-   * Resolves when a watch has delivered `count` distinct objects. If `deletedAfter` is set, only objects that were deleted after that
-   * resourceVersion are counted. The watch is resumed whenever it ends, because upstream's API server closes watches during a burst of
-   * events.
+   * Resolves when a watch has delivered `count` distinct objects. If `deletedAfter` is set, only objects that
+   * were deleted after that resourceVersion are counted. The watch is resumed whenever it ends, because
+   * upstream's API server closes watches during a burst of events.
    */
   async untilObjects(path: string, count: number, deletedAfter?: string): Promise<void> {
     const seen = new Set<string>();
@@ -86,7 +87,9 @@ export class Wire {
     }
   }
 
-  /** Opens `count` watches, of one path or each of its own. Resolves when the server has accepted them all. */
+  /**
+   * Opens `count` watches, of one path or each of its own. Resolves when the server has accepted them all.
+   */
   async watch(path: string | ((i: number) => string), format: Format, count: number): Promise<Watches> {
     const streams: ClientHttp2Stream[] = [];
     // Open connections one at a time, because upstream's server drops clients whose handshake is slow.

@@ -13,7 +13,9 @@ export interface Row {
   readonly failed?: string;
   /** A remark that helps to interpret the value. */
   readonly note?: string;
-  /** The individual measurements, in the order in which they were taken. They appear only in the JSON output. */
+  /**
+   * The individual measurements, in the order in which they were taken. They appear only in the JSON output.
+   */
   readonly samples?: readonly number[];
 }
 

@@ -13,7 +13,9 @@ export function sum(values: readonly number[]): number {
   return values.reduce((total, value) => total + value, 0);
 }
 
-/** Returns two rows: the median and the maximum of `samples`. Only the maximum is compared with the target. */
+/**
+ * Returns two rows: the median and the maximum of `samples`. Only the maximum is compared with the target.
+ */
 export function spread(what: string, samples: readonly number[], atMost: number, note?: string): Row[] {
   const told = note === undefined ? {} : { note };
   return [

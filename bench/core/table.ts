@@ -3,7 +3,8 @@ import { type Row, verdictOf } from './measure.ts';
 const WIDTHS = [9, 54, 16, 16, 8];
 
 /**
- * Formats one benchmark's results as table rows. Each row has the benchmark's name, a label, the value, the target, the verdict and a note.
+ * Formats one benchmark's results as table rows. Each row has the benchmark's name, a label, the value, the
+ * target, the verdict and a note.
  */
 export function renderRows(measure: string, rows: readonly Row[]): string {
   return rows

@@ -12,15 +12,18 @@ const PODS = 1000;
 const WARM_UP = 1000;
 const LISTS = 50;
 /**
- * The requests of each kind are split into this many batches. The median batch is reported, because the API server's periodic work slows
- * some batches.
+ * The requests of each kind are split into this many batches. The median batch is reported, because the API
+ * server's periodic work slows some batches.
  */
 const CHUNKS = 10;
 const DEFINITIONS = 1000;
 const CUSTOM_OBJECTS = 10_000;
 const NAMESPACE = 'bench';
 const WARM = 'warm-up';
-/** No scheduler has this name, so the pods are never scheduled and cause no work beyond the benchmark's own requests. */
+/**
+ * No scheduler has this name, so the pods are never scheduled and cause no work beyond the benchmark's own
+ * requests.
+ */
 const SCHEDULER = 'none';
 
 /** Measures one API server: its CPU time per request, and its memory with many CRDs and custom objects. */
@@ -38,7 +41,8 @@ export const api: Measure = {
 };
 
 /**
- * Measures the API server's CPU time for each kind of request. Requests are sent one at a time, because throughput is not being measured.
+ * Measures the API server's CPU time for each kind of request. Requests are sent one at a time, because
+ * throughput is not being measured.
  */
 async function requestRows(client: KubeClient, pid: number): Promise<Row[]> {
   for (const name of [NAMESPACE, WARM]) await client.create(Namespace, { metadata: { name }, spec: {} });

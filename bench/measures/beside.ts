@@ -16,8 +16,8 @@ const NODES_MAX = 2000;
 export const BESIDE_ROWS = TRIALS.flatMap(({ figures }) => Object.keys(figures));
 
 /**
- * Runs the same workloads alternately on kubelab's control plane and on upstream's. Each row divides kubelab's value by upstream's, and
- * reports the median of that ratio over all rounds.
+ * Runs the same workloads alternately on kubelab's control plane and on upstream's. Each row divides
+ * kubelab's value by upstream's, and reports the median of that ratio over all rounds.
  */
 export const beside: Measure = {
   name: 'beside',

@@ -45,7 +45,10 @@ export const demo: Measure = {
   },
 };
 
-/** Runs each command in a new container, in the shell service, and on this machine, always against the same lab. */
+/**
+ * Runs each command in a new container, in the shell service, and on this machine, always against the same
+ * lab.
+ */
 export const compose: Measure = {
   name: 'compose',
   summary: 'time of "docker compose up", the demo, and commands in a container',

@@ -6,8 +6,8 @@ import type { Measure } from '../core/measure.ts';
 import { median } from '../core/stats.ts';
 
 /**
- * Measures the duration of one crashtest trial. The result is larger than crashtest's own overhead, because it includes starting the
- * operator and running the workload.
+ * Measures the duration of one crashtest trial. The result is larger than crashtest's own overhead, because
+ * it includes starting the operator and running the workload.
  */
 export const crashtest: Measure = {
   name: 'crashtest',

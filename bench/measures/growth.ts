@@ -12,18 +12,21 @@ import { labProcesses } from '../support/lab-processes.ts';
 
 const PODS = Number(process.env['BENCH_PODS'] ?? 600);
 const REST_S = Number(process.env['BENCH_REST_SECONDS'] ?? 10);
-/** The number of warm-up pods. It is enough to fill the API servers' watch histories, which keep 4,096 changes per resource. */
+/**
+ * The number of warm-up pods. It is enough to fill the API servers' watch histories, which keep 4,096 changes
+ * per resource.
+ */
 const FIRST_PODS = 1400;
 const PODS_AT_ONCE = 200;
 const WAIT_MS = 120_000;
 /**
- * Events and old etcd revisions are kept for this many seconds. The time is short, so that the retained data does not look like a memory
- * leak.
+ * Events and old etcd revisions are kept for this many seconds. The time is short, so that the retained data
+ * does not look like a memory leak.
  */
 const KEPT_S = 3;
 /**
- * The number of Raft log entries between etcd checkpoints. The number is low, because etcd keeps up to 12 MiB of entries in memory until
- * the next checkpoint, which would look like a memory leak.
+ * The number of Raft log entries between etcd checkpoints. The number is low, because etcd keeps up to 12 MiB
+ * of entries in memory until the next checkpoint, which would look like a memory leak.
  */
 const KEPT_ENTRIES = 200;
 /** Memory changes up to this size are noise, because V8 constantly compiles and discards code. */
@@ -32,8 +35,8 @@ const NOISE_MB = 2;
 type Heaps = ReadonlyMap<string, number>;
 
 /**
- * Measures the memory of each process in a lab with simulated (hollow) nodes. It takes three samples: after a warm-up, after many pods have
- * been created and deleted, and after an idle period.
+ * Measures the memory of each process in a lab with simulated (hollow) nodes. It takes three samples: after a
+ * warm-up, after many pods have been created and deleted, and after an idle period.
  */
 export const growth: Measure = {
   name: 'growth',

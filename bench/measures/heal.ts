@@ -8,7 +8,10 @@ const ROUNDS = 10;
 const REPLICAS = 6;
 const FIGURE_S = 10;
 
-/** Kills a node with `kubelab kill`, and measures the time until the original number of pods is Ready on the other nodes. */
+/**
+ * Kills a node with `kubelab kill`, and measures the time until the original number of pods is Ready on the
+ * other nodes.
+ */
 export const heal: Measure = {
   name: 'heal',
   summary: 'time from killing a node until all its pods are replaced and Ready',

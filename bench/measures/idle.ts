@@ -20,7 +20,10 @@ interface Sample extends LabProcess {
   readonly cpuPercent: number;
 }
 
-/** Measures the memory and CPU usage of each process in an idle lab. Container engines and their containers are reported separately. */
+/**
+ * Measures the memory and CPU usage of each process in an idle lab. Container engines and their containers
+ * are reported separately.
+ */
 export const idle: Measure = {
   name: 'idle',
   summary: `memory and CPU of each process of an idle lab, over ${WINDOW_S} s`,

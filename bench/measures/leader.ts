@@ -18,7 +18,10 @@ const RETRY_MS = 10;
 
 const OBJECT = { name: 'leader-bench', namespace: 'default' };
 
-/** Kills the etcd leader while a client writes through the API, and measures the longest gap between two acknowledged writes. */
+/**
+ * Kills the etcd leader while a client writes through the API, and measures the longest gap between two
+ * acknowledged writes.
+ */
 export const leader: Measure = {
   name: 'leader',
   summary: 'time from killing the etcd leader until the next acknowledged API write',
@@ -65,7 +68,10 @@ async function roleOf(lab: TestLab, name: string): Promise<string | undefined> {
 
 let count = 0;
 
-/** Writes an increasing counter to a ConfigMap, one request at a time, and records the longest gap between acknowledged writes. */
+/**
+ * Writes an increasing counter to a ConfigMap, one request at a time, and records the longest gap between
+ * acknowledged writes.
+ */
 class Writer {
   acknowledged = 0;
   lastAcknowledged = 0;

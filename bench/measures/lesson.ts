@@ -6,7 +6,10 @@ import { realDriver } from '../support/drivers.ts';
 const LESSONS = ['labels', 'replicas', 'services', 'rolling-update', 'configuration', 'labels'];
 const FIGURE_S = 5;
 
-/** Measures the time from starting a lesson until its introduction appears, in a lab that still has the previous lesson's pods. */
+/**
+ * Measures the time from starting a lesson until its introduction appears, in a lab that still has the
+ * previous lesson's pods.
+ */
 export const lesson: Measure = {
   name: 'lesson',
   summary: 'time to switch from one lesson to the next, including reset and setup',

@@ -15,15 +15,15 @@ const WINDOW_S = 20;
 const UP_MS = 300_000;
 
 /**
- * Compares the startup time of `kubelab up --light` with that of upstream's etcd and kube-apiserver, in alternating runs. Then measures the
- * memory and CPU usage of many idle light labs.
+ * Compares the startup time of `kubelab up --light` with that of upstream's etcd and kube-apiserver, in
+ * alternating runs. Then measures the memory and CPU usage of many idle light labs.
  */
 export const light: Measure = {
   name: 'light',
   summary: `startup time of a light lab compared with etcd and kube-apiserver, and the cost of ${SIDE_BY_SIDE} idle labs`,
   async run(context) {
-    // The first lab's startup is not timed, because it bundles the sources and fills the compile cache. That lab keeps running, and becomes
-    // idle while the timed labs start.
+    // The first lab's startup is not timed, because it bundles the sources and fills the compile cache. That
+    // lab keeps running, and becomes idle while the timed labs start.
     const first = await up(context, 'first');
     const [ours, theirs]: [number[], number[]] = [[], []];
     for (let round = 1; round <= ROUNDS; round++) {
@@ -41,8 +41,8 @@ export const light: Measure = {
     ];
     if (theirs.length > 0)
       rows.push({ what: 'ours ÷ theirs', unit: '×', value: median(ours) / median(theirs), atMost: 0.33 });
-    // Measure one lab's memory before starting more labs. All labs share the Node.js binary's pages, so more labs would lower each lab's
-    // PSS.
+    // Measure one lab's memory before starting more labs. All labs share the Node.js binary's pages, so more
+    // labs would lower each lab's PSS.
     const alone = await totalOf(await pidsOf(first), pssMegabytes);
     rows.push({ what: 'all processes of one lab, PSS', unit: 'MB', value: alone, atMost: 150 });
     return [...rows, ...(await sideBySide(context))];
@@ -77,8 +77,8 @@ async function up(context: BenchContext, purpose: string): Promise<TestLab> {
 }
 
 /**
- * Returns the startup time of upstream's control plane in seconds. This excludes creating certificates, while a lab's startup time includes
- * it.
+ * Returns the startup time of upstream's control plane in seconds. This excludes creating certificates, while
+ * a lab's startup time includes it.
  */
 async function startOfUpstream(): Promise<number> {
   const plane = await Plane.prepare('theirs');
@@ -89,7 +89,10 @@ async function startOfUpstream(): Promise<number> {
   }
 }
 
-/** Returns the pids of a light lab's supervisor process, which runs all components, and of the supervisor's descendants. */
+/**
+ * Returns the pids of a light lab's supervisor process, which runs all components, and of the supervisor's
+ * descendants.
+ */
 async function pidsOf(lab: TestLab): Promise<number[]> {
   return (await memberProcesses(lab)).map(({ pid }) => pid);
 }

@@ -16,16 +16,19 @@ import { startPods } from './runtimes.ts';
 
 const PODS = 100;
 const FIGURE = 1.15;
-/** A measurement ends only after the node has been nearly idle for a second, so that it includes deferred work such as sending Events. */
+/**
+ * A measurement ends only after the node has been nearly idle for a second, so that it includes deferred work
+ * such as sending Events.
+ */
 const QUIET = { ms: 1_000, cpuMs: 40, tries: 10 };
 
 /**
- * Compares the CPU time of two ways to start a burst of pods: through the node's kubelet, and by sending CRI requests directly to
- * containerd. Both create the same sandboxes and containers with the same concurrency.
+ * Compares the CPU time of two ways to start a burst of pods: through the node's kubelet, and by sending CRI
+ * requests directly to containerd. Both create the same sandboxes and containers with the same concurrency.
  *
- * CPU time is read from the node's cgroup, so it includes processes that have exited. Both results include the shims, runc, the network
- * plugin and the containers. When the kubelet starts the pods, the result also includes the kubelet itself, its child processes,
- * kube-proxy, DNS and the ingress controller.
+ * CPU time is read from the node's cgroup, so it includes processes that have exited. Both results include
+ * the shims, runc, the network plugin and the containers. When the kubelet starts the pods, the result also
+ * includes the kubelet itself, its child processes, kube-proxy, DNS and the ingress controller.
  */
 export const podCpu: Measure = {
   name: 'pod-cpu',
@@ -40,7 +43,8 @@ export const podCpu: Measure = {
     const bench = await startLab(context, driver, ['--runtime', 'containerd', ...SMALL_LAB]);
     const image = await loadImage(bench);
     const pods = await PodWatch.start(context, bench.client);
-    // Start one pod and leave it running as the template that `PodCopier` copies. This also keeps one-time setup out of the measurement.
+    // Start one pod and leave it running as the template that `PodCopier` copies. This also keeps one-time
+    // setup out of the measurement.
     await startPods(bench.client, pods, ['pattern'], image);
     const processes = await processesOf(bench);
     const copier = await PodCopier.of(processes.containerd, 'pattern');
@@ -54,8 +58,8 @@ export const podCpu: Measure = {
 
     const atOnce = kubeletFlags['max-parallel-starts'].default;
     const direct = await perPod(() => byWorkers(count, (index) => copier.start(`copy-${index}`), atOnce));
-    // Remove the copies, so that both measurements start with the same number of pods on the node. The more pods a node has, the more CPU
-    // time each new pod costs.
+    // Remove the copies, so that both measurements start with the same number of pods on the node. The more
+    // pods a node has, the more CPU time each new pod costs.
     await copier.removeAll();
     const ours = await perPod(async () => {
       const { running, tookMs } = await startPods(bench.client, pods, names, image);

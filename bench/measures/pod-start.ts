@@ -12,9 +12,9 @@ const ROUNDS = 10;
 const FIGURE = 1.5;
 
 /**
- * Measures the time from when a pod is bound to a node until it is Running, as seen by a watch. As a baseline, it also creates and starts
- * the pod's pause and application containers directly in the node's container engine, with the same mounts and limits. The two measurements
- * alternate and never overlap.
+ * Measures the time from when a pod is bound to a node until it is Running, as seen by a watch. As a
+ * baseline, it also creates and starts the pod's pause and application containers directly in the node's
+ * container engine, with the same mounts and limits. The two measurements alternate and never overlap.
  */
 export const podStart: Measure = {
   name: 'pod-start',
@@ -28,7 +28,8 @@ export const podStart: Measure = {
     const bench = await startLab(context, driver, [...SMALL_LAB, '--runtime', 'docker']);
     const image = await loadImage(bench);
     const pods = await PodWatch.start(context, bench.client);
-    // This pod keeps running, because the baseline measurement copies the pod's containers and mounts the pod's volumes.
+    // This pod keeps running, because the baseline measurement copies the pod's containers and mounts the
+    // pod's volumes.
     await timePod(bench.client, pods, 'pattern', image);
     const engine = await nodeEngine(bench.lab, NODE);
     const recipe = await recipeOf(engine, 'pattern');
@@ -60,7 +61,9 @@ export const podStart: Measure = {
   },
 };
 
-/** Creates a pod, and returns the time in milliseconds from when it is bound to a node until it is Running. */
+/**
+ * Creates a pod, and returns the time in milliseconds from when it is bound to a node until it is Running.
+ */
 async function timePod(client: KubeClient, pods: PodWatch, name: string, image: string): Promise<number> {
   const find = (holds: (pod: Pick<Pod, 'spec' | 'status'>) => boolean) =>
     pods.until(`${name} is bound and running`, (list) =>

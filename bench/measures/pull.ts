@@ -12,7 +12,9 @@ const IMAGE_BYTES = 61_000_000;
 const BYTES_PER_SECOND = 50e6 / 8;
 const RECOVERY = 'recovery with an image that only the killed node had';
 
-/** Measures what the image cache costs on the first pull, and what it saves when a pod moves to another node. */
+/**
+ * Measures what the image cache costs on the first pull, and what it saves when a pod moves to another node.
+ */
 export const pull: Measure = {
   name: 'pull',
   summary: 'the first pull of an image, and recovery with an image that only the killed node had',

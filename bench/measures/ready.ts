@@ -11,8 +11,8 @@ const UP_MS = 300_000;
 const FIGURES: Readonly<Record<DriverName, number>> = { netns: 12, docker: 20, hollow: 6 };
 
 /**
- * Times `kubelab up` for a new lab, until the nodes are Ready and DNS responds. The first run also builds anything that is missing, such as
- * the image for the `docker` driver.
+ * Times `kubelab up` for a new lab, until the nodes are Ready and DNS responds. The first run also builds
+ * anything that is missing, such as the image for the `docker` driver.
  */
 export const ready: Measure = {
   name: 'ready',
@@ -52,7 +52,8 @@ function lastLine(text: string): string {
 }
 
 /**
- * Returns the reason why the driver cannot be measured, or undefined if it can. For `docker`, starts a container engine if none is running.
+ * Returns the reason why the driver cannot be measured, or undefined if it can. For `docker`, starts a
+ * container engine if none is running.
  */
 async function reasonAgainst(context: BenchContext, driver: DriverName): Promise<string | undefined> {
   if (driver !== 'docker') return context.drivers.get(driver);
@@ -79,8 +80,8 @@ async function rounds(context: BenchContext, driver: DriverName) {
 }
 
 /**
- * Returns the total CPU time of all cores so far, in seconds. The whole machine is measured, because starting a lab also uses CPU in
- * container engines, in the kernel and in processes that have since exited.
+ * Returns the total CPU time of all cores so far, in seconds. The whole machine is measured, because starting
+ * a lab also uses CPU in container engines, in the kernel and in processes that have since exited.
  */
 function busySeconds(): number {
   return sum(cpus().map(({ times }) => times.user + times.nice + times.sys + times.irq)) / 1000;

@@ -10,8 +10,8 @@ const REST_SECONDS = Number(process.env.BENCH_REST_SECONDS ?? 20);
 const PODS_OF_NODE = 34;
 
 /**
- * Measures the size of the file that `kubelab record` writes. An idle lab writes to etcd at a steady rate, so the file's growth during a
- * short idle period is extrapolated to ten minutes.
+ * Measures the size of the file that `kubelab record` writes. An idle lab writes to etcd at a steady rate, so
+ * the file's growth during a short idle period is extrapolated to ten minutes.
  */
 export const record: Measure = {
   name: 'record',
@@ -31,8 +31,8 @@ export const record: Measure = {
     const file = join(lab.home, 'run.html');
     const measure = async () => {
       const startMs = performance.now();
-      // Raise `--max-size`. Otherwise, `record` would drop data to stay within the default limit, and the benchmark would not measure the
-      // full size.
+      // Raise `--max-size`. Otherwise, `record` would drop data to stay within the default limit, and the
+      // benchmark would not measure the full size.
       await lab.ok(['record', file, '--max-size=200M'], { timeoutMs: 900_000 });
       return {
         startMs,

@@ -9,13 +9,16 @@ import { isServing } from '../support/pod-watch.ts';
 const ROUNDS = 5;
 const PODS = 50;
 /**
- * The number of pods to delete before a reset. The Deployment replaces them, so the reset must restore the originals and delete the
- * replacements.
+ * The number of pods to delete before a reset. The Deployment replaces them, so the reset must restore the
+ * originals and delete the replacements.
  */
 const REPLACED = 5;
 const READY_MS = 180_000;
 
-/** Times `kubelab reset`. The command returns once the saved pods are Ready again, and all other pods and their containers are deleted. */
+/**
+ * Times `kubelab reset`. The command returns once the saved pods are Ready again, and all other pods and
+ * their containers are deleted.
+ */
 export const reset: Measure = {
   name: 'reset',
   summary: `kubelab reset of a lab with ${PODS} pods, of which ${2 * REPLACED} differ`,

@@ -10,7 +10,10 @@ import { median } from '../core/stats.ts';
 const ROUNDS = 5;
 const SCORES = 'packages/scheduler/src/scores/index.ts';
 
-/** Edits a score plugin in a copy of the checkout, restarts the schedulers, and waits until a pod shows the effect. */
+/**
+ * Edits a score plugin in a copy of the checkout, restarts the schedulers, and waits until a pod shows the
+ * effect.
+ */
 export const restart: Measure = {
   name: 'restart',
   summary: 'time from saving an edit of the scheduler to its effect, compared with starting a light lab',

@@ -16,8 +16,8 @@ export const NODE = 'node-1';
 const RUNTIMES = ['docker', 'containerd'] as const;
 
 /**
- * Measures pod startup on one node with each container runtime. It starts pods one at a time, and then 100 pods at once. The node must stay
- * Ready while those 100 pods start.
+ * Measures pod startup on one node with each container runtime. It starts pods one at a time, and then 100
+ * pods at once. The node must stay Ready while those 100 pods start.
  */
 export async function compareRuntimes(context: BenchContext, driver: DriverName): Promise<Row[]> {
   const rows: Row[] = [];
@@ -60,8 +60,8 @@ export async function compareRuntimes(context: BenchContext, driver: DriverName)
 }
 
 /**
- * Creates the pods and waits until all of them are running, or until no more start. Returns the elapsed time and the number of running
- * pods.
+ * Creates the pods and waits until all of them are running, or until no more start. Returns the elapsed time
+ * and the number of running pods.
  */
 export async function startPods(
   client: KubeClient,
@@ -99,7 +99,10 @@ export function podOnNode(name: string, image: string): NewObject<Pod> {
   };
 }
 
-/** Creates a pod, and retries on errors because connections can break under load. Stops retrying if the pod already exists. */
+/**
+ * Creates a pod, and retries on errors because connections can break under load. Stops retrying if the pod
+ * already exists.
+ */
 async function createPod(client: KubeClient, name: string, image: string): Promise<void> {
   for (let triesLeft = CREATE_TRIES; ; triesLeft--) {
     try {

@@ -49,7 +49,10 @@ class RuleWatch {
     }
   }
 
-  /** Waits until every node has a rule with this address, and returns the time at which the last node added it. */
+  /**
+   * Waits until every node has a rule with this address, and returns the time at which the last node added
+   * it.
+   */
   reached(address: string): Promise<number> {
     return eventually(`every node has a rule with ${address}`, () => {
       const times = this.#seen.get(address);
@@ -59,8 +62,8 @@ class RuleWatch {
 }
 
 /**
- * Creates 1,000 Services with five endpoints each, and later 200 NetworkPolicies. For changes to an endpoint or a policy, it measures
- * kube-proxy's CPU time and the time until every node has applied the change.
+ * Creates 1,000 Services with five endpoints each, and later 200 NetworkPolicies. For changes to an endpoint
+ * or a policy, it measures kube-proxy's CPU time and the time until every node has applied the change.
  */
 export const services: Measure = {
   name: 'services',

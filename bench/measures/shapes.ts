@@ -36,7 +36,10 @@ const QUIET_MS = 300;
 const QUIET_CPU_MS = 15;
 const QUIET_TRIES_MAX = 50;
 
-/** Measures the CPU time per object of many kinds of work, in a small cluster and in one that is ten times as large. */
+/**
+ * Measures the CPU time per object of many kinds of work, in a small cluster and in one that is ten times as
+ * large.
+ */
 export const shapes: Measure = {
   name: 'shapes',
   summary: 'how the cost per object grows with the cluster, relative to upstream Kubernetes (only if named)',
@@ -200,7 +203,10 @@ async function warmUp(cluster: Cluster, podCount: number): Promise<void> {
   await cluster.deleteWorkload(Deployment, 'warm-up');
 }
 
-/** Returns the CPU time that the work causes, including deferred work, but not what the processes use when idle. */
+/**
+ * Returns the CPU time that the work causes, including deferred work, but not what the processes use when
+ * idle.
+ */
 async function cpuMsOf(pids: readonly number[], work: () => Promise<unknown>): Promise<number> {
   const usedMs = async () => (await totalOf(pids, cpuNanoseconds)) / 1e6;
   const usedDuring = async (ms: number) => {

@@ -11,7 +11,10 @@ const ROUNDS = 15;
 const ROUND_MS = 120_000;
 const DEPLOYMENT = { namespace: 'default', name: 'bench' };
 
-/** Measures the API server's tracing overhead, with a workload in which nearly every request is a write with a trace header. */
+/**
+ * Measures the API server's tracing overhead, with a workload in which nearly every request is a write with a
+ * trace header.
+ */
 export const trace: Measure = {
   name: 'trace',
   summary: `API server CPU with tracing ÷ without, while ${PODS} pods are created and deleted`,
@@ -37,8 +40,9 @@ export const trace: Measure = {
 };
 
 /**
- * Starts a lab, and returns a function that runs one round. A round scales a Deployment up and down, and resolves with the API server's CPU
- * time per write, in nanoseconds. Writes are counted by the increase of the etcd revision.
+ * Starts a lab, and returns a function that runs one round. A round scales a Deployment up and down, and
+ * resolves with the API server's CPU time per write, in nanoseconds. Writes are counted by the increase of
+ * the etcd revision.
  */
 async function startRounds(context: BenchContext, isTraced: boolean): Promise<() => Promise<number>> {
   const { lab, client } = await startLab(context, 'hollow', [

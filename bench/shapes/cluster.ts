@@ -30,7 +30,10 @@ export const NEVER_STARTED = 'never-started';
 
 type CachedPod = DeepReadonly<Pod>;
 
-/** The operations that shapes share. It waits by reading its own informers, so that waiting costs the cluster nothing. */
+/**
+ * The operations that shapes share. It waits by reading its own informers, so that waiting costs the cluster
+ * nothing.
+ */
 export class Cluster {
   readonly client: KubeClient;
   /** Undefined in a lab. */
@@ -55,7 +58,10 @@ export class Cluster {
     this.client.close();
   }
 
-  /** Acts as the kubelet of every node: starts bound pods, completes those of Jobs, and removes terminating ones. */
+  /**
+   * Acts as the kubelet of every node: starts bound pods, completes those of Jobs, and removes terminating
+   * ones.
+   */
   playKubelet(): void {
     let addressCount = 0;
     const handled = new Set<string>();
@@ -133,7 +139,9 @@ export class Cluster {
     );
   }
 
-  /** Creates an object. A namespaced one goes into the default namespace, unless its metadata names another. */
+  /**
+   * Creates an object. A namespaced one goes into the default namespace, unless its metadata names another.
+   */
   create<T extends KubeObject>(
     type: ResourceType<T>,
     name: string,

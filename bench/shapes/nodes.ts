@@ -1,4 +1,7 @@
-/** Shapes that load kubelab's nodes. Upstream has no counterpart here, because the benchmarks run only its control plane. */
+/**
+ * Shapes that load kubelab's nodes. Upstream has no counterpart here, because the benchmarks run only its
+ * control plane.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { Deployment, EndpointSlice, Service, SERVICE_NAME_LABEL } from '@kubelab/api';
 import { serviceOf } from './objects.ts';

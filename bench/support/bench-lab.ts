@@ -11,7 +11,10 @@ import type { DriverName } from './drivers.ts';
 const UP_MS = 400_000;
 const NODE_BACK_MS = 60_000;
 
-/** The `kubelab up` flags for a minimal lab. Single-node benchmarks use them, because more components would only compete for CPU. */
+/**
+ * The `kubelab up` flags for a minimal lab. Single-node benchmarks use them, because more components would
+ * only compete for CPU.
+ */
 export const SMALL_LAB = ['--nodes', '1', '--etcd', '1', '--apiservers', '1'] as const;
 
 /** A lab for one benchmark, with an API client. */
@@ -45,8 +48,8 @@ export async function startLab(
 export const SELECTOR = 'app=bench';
 
 /**
- * Loads the test image onto every node and returns the image's name. Nothing is loaded if the driver only simulates containers, or if
- * BusyBox is missing.
+ * Loads the test image onto every node and returns the image's name. Nothing is loaded if the driver only
+ * simulates containers, or if BusyBox is missing.
  */
 export async function loadImage({ lab, driver }: BenchLab): Promise<string> {
   const busybox = findBusybox();

@@ -19,8 +19,8 @@ export function bestDriver(drivers: ReadonlyMap<DriverName, string | undefined>)
 }
 
 /**
- * Returns a working driver that runs real containers. Returns undefined if there is no such driver, or if BusyBox is missing, because the
- * test image needs it.
+ * Returns a working driver that runs real containers. Returns undefined if there is no such driver, or if
+ * BusyBox is missing, because the test image needs it.
  */
 export function realDriver(drivers: ReadonlyMap<DriverName, string | undefined>): DriverName | undefined {
   if (findBusybox() === undefined) return undefined;

@@ -9,7 +9,9 @@ export interface LabProcess {
   readonly isOurs: boolean;
 }
 
-/** Lists the process of the named member and all its descendants. Without a name, it does so for every member. */
+/**
+ * Lists the process of the named member and all its descendants. Without a name, it does so for every member.
+ */
 export async function memberProcesses(lab: TestLab, name?: string): Promise<ProcessEntry[]> {
   const members = (await lab.status()).members.filter((member) => name === undefined || member.name === name);
   return descendants(members.flatMap(({ pid }) => pid ?? []));
@@ -29,11 +31,13 @@ export async function labProcesses(lab: TestLab): Promise<LabProcess[]> {
 }
 
 /**
- * Identifies a process by the entry file in its arguments. For example, `packages/kubelet/src/main.ts` and the bundle
- * `members/current/kubelet.js` both identify the kubelet. `packages/node/src/main.ts` identifies the node's init process.
+ * Identifies a process by the entry file in its arguments. For example, `packages/kubelet/src/main.ts` and
+ * the bundle `members/current/kubelet.js` both identify the kubelet. `packages/node/src/main.ts` identifies
+ * the node's init process.
  *
- * The `unshare` and `sh` processes that hold a node's namespaces also have the init process's entry file in their arguments, so they count
- * as kubelab processes. A process without an entry file belongs to the container engine.
+ * The `unshare` and `sh` processes that hold a node's namespaces also have the init process's entry file in
+ * their arguments, so they count as kubelab processes. A process without an entry file belongs to the
+ * container engine.
  */
 function nameOf({ words }: ProcessEntry): Pick<LabProcess, 'component' | 'isOurs'> {
   const program = basename(words[0] ?? '');

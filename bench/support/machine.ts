@@ -1,6 +1,9 @@
 import { arch, cpus, loadavg, release, totalmem } from 'node:os';
 
-/** Describes the machine that runs the benchmarks. The load average is included, because results from a busy machine are not reliable. */
+/**
+ * Describes the machine that runs the benchmarks. The load average is included, because results from a busy
+ * machine are not reliable.
+ */
 export function machine() {
   const [cpu] = cpus();
   return {

@@ -22,8 +22,8 @@ export class PodCopier {
   }
 
   /**
-   * Creates a copier for a running pod that has one container. The sandbox and container configurations are read from the containerd whose
-   * process id is `pid`.
+   * Creates a copier for a running pod that has one container. The sandbox and container configurations are
+   * read from the containerd whose process id is `pid`.
    */
   static async of(pid: number, podName: string): Promise<PodCopier> {
     const cri = new CriClient(`unix:///proc/${pid}/root/run/containerd/containerd.sock`);
@@ -40,7 +40,10 @@ export class PodCopier {
     return new PodCopier(cri, await configOf('PodSandboxStatus'), await configOf('ContainerStatus'));
   }
 
-  /** Starts one copy of the pod, using the three CRI calls that every pod needs. The copy has no labels, so that the kubelet ignores it. */
+  /**
+   * Starts one copy of the pod, using the three CRI calls that every pod needs. The copy has no labels, so
+   * that the kubelet ignores it.
+   */
   async start(name: string): Promise<void> {
     const { linux } = this.#sandbox;
     const sandboxConfig = {
@@ -73,8 +76,8 @@ export class PodCopier {
 }
 
 /**
- * A `JSON.parse` reviver that converts keys to camel case. containerd reports a configuration with the .proto field names, but the CRI
- * client expects camel case.
+ * A `JSON.parse` reviver that converts keys to camel case. containerd reports a configuration with the .proto
+ * field names, but the CRI client expects camel case.
  */
 function withCamelCase(_key: string, value: unknown): unknown {
   if (typeof value !== 'object' || value === null || Array.isArray(value)) return value;

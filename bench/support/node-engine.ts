@@ -3,7 +3,10 @@ import Docker from 'dockerode';
 import type { TestLab } from '../../tests/support/lab.ts';
 import { memberProcesses } from './lab-processes.ts';
 
-/** Returns a Docker client for the container engine inside a node. It connects to the socket through the node's file system. */
+/**
+ * Returns a Docker client for the container engine inside a node. It connects to the socket through the
+ * node's file system.
+ */
 export async function nodeEngine(lab: TestLab, node: string): Promise<Docker> {
   for (const { pid, words } of await memberProcesses(lab, node)) {
     const socketPath = `/proc/${pid}/root/run/docker.sock`;
@@ -12,14 +15,20 @@ export async function nodeEngine(lab: TestLab, node: string): Promise<Docker> {
   throw new Error(`${node} has no running Docker engine`);
 }
 
-/** The options for creating copies of a pod's two containers: the pause container (`sandbox`) and the application container (`app`). */
+/**
+ * The options for creating copies of a pod's two containers: the pause container (`sandbox`) and the
+ * application container (`app`).
+ */
 export interface PodRecipe {
   readonly sandboxId: string;
   readonly sandbox: Docker.ContainerCreateOptions;
   readonly app: Docker.ContainerCreateOptions;
 }
 
-/** Inspects a running pod's containers in the Docker engine, and returns the options for creating copies of them. */
+/**
+ * Inspects a running pod's containers in the Docker engine, and returns the options for creating copies of
+ * them.
+ */
 export async function recipeOf(engine: Docker, podName: string): Promise<PodRecipe> {
   const containers = await engine.listContainers();
   const find = async (prefix: string) => {
@@ -32,8 +41,8 @@ export async function recipeOf(engine: Docker, podName: string): Promise<PodReci
 }
 
 /**
- * Returns the options for creating a copy of a container. Omits the host name, domain name and exposed ports, and the labels that would
- * make the kubelet manage the copy.
+ * Returns the options for creating a copy of a container. Omits the host name, domain name and exposed ports,
+ * and the labels that would make the kubelet manage the copy.
  */
 function optionsOf({ Config, HostConfig }: Docker.ContainerInspectInfo): Docker.ContainerCreateOptions {
   const { Hostname: _hostname, Domainname: _domain, Labels: _labels, ExposedPorts: _ports, ...rest } = Config;
@@ -41,8 +50,8 @@ function optionsOf({ Config, HostConfig }: Docker.ContainerInspectInfo): Docker.
 }
 
 /**
- * Creates and starts a pod's pause and application containers, and returns the elapsed time in milliseconds. The containers are then
- * removed, which is not timed.
+ * Creates and starts a pod's pause and application containers, and returns the elapsed time in milliseconds.
+ * The containers are then removed, which is not timed.
  */
 export async function createAndStart(engine: Docker, recipe: PodRecipe): Promise<number> {
   const startMs = performance.now();

@@ -1,4 +1,7 @@
-/** The template of the pods that the benchmarks create. Its spec is about as large as that of a small web server. */
+/**
+ * The template of the pods that the benchmarks create. Its spec is about as large as that of a small web
+ * server.
+ */
 export const TEMPLATE = {
   metadata: { labels: { app: 'bench' } },
   spec: {

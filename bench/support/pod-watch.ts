@@ -34,7 +34,10 @@ export class PodWatch {
     return this.#informer.list();
   }
 
-  /** Like `until`, but waits until `count` pods match. Each event checks only the pod that changed, so this scales to thousands of pods. */
+  /**
+   * Like `until`, but waits until `count` pods match. Each event checks only the pod that changed, so this
+   * scales to thousands of pods.
+   */
   async untilCount(
     what: string,
     matches: (pod: WatchedPod) => boolean,
@@ -65,8 +68,8 @@ export class PodWatch {
   }
 
   /**
-   * Waits until `holds` returns true. It is called immediately and after each watch event. Resolves with the value of `performance.now()`
-   * at the moment when it returned true.
+   * Waits until `holds` returns true. It is called immediately and after each watch event. Resolves with the
+   * value of `performance.now()` at the moment when it returned true.
    */
   until(what: string, holds: (pods: WatchedPod[]) => boolean, timeoutMs = 60_000): Promise<number> {
     return new Promise((resolve, reject) => {

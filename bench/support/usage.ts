@@ -8,7 +8,10 @@ export async function rssMegabytes(pid: number): Promise<number> {
   return bytes / 1024 / 1024;
 }
 
-/** Adds up a measurement, such as `cpuSeconds`, over several processes. A process for which `read` returns no value counts as zero. */
+/**
+ * Adds up a measurement, such as `cpuSeconds`, over several processes. A process for which `read` returns no
+ * value counts as zero.
+ */
 export async function totalOf(
   pids: readonly number[],
   read: (pid: number) => Promise<number | undefined>,

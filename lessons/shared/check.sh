@@ -1,4 +1,5 @@
-# What the checks of all lessons have in common. A check changes nothing, and prints one line that says what it found.
+# What the checks of all lessons have in common. A check changes nothing, and prints one line that says what
+# it found.
 # shellcheck shell=bash
 
 # The advice for a mistake that cannot be undone.
@@ -11,7 +12,8 @@ fail() {
   exit 1
 }
 
-# unapplied FILE PATTERN: if FILE matches PATTERN, prints a reminder to apply the file. Append it to a "fail" message.
+# unapplied FILE PATTERN: if FILE matches PATTERN, prints a reminder to apply the file. Append it to a "fail"
+# message.
 unapplied() {
   ! grep -qsE "$2" "$1" || echo " You have edited $1, but the change takes effect only after you apply the file with kubectl."
 }
@@ -47,7 +49,8 @@ rolled_out() {
     matches '.spec.replicas > 0' deployment "$1"
 }
 
-# require_page PROBE: fails the check if this probe, in JSON, sends an HTTP request for anything but the page on port 8080.
+# require_page PROBE: fails the check if this probe, in JSON, sends an HTTP request for anything but the page
+# on port 8080.
 require_page() {
   jq -e '.httpGet | . == null or ((.port | . == 8080 or type == "string") and (.path | IN("/", "/index.html")))' <<<"$1" >/dev/null ||
     fail "The probe also fails for a healthy server. It must request the path / on port 8080."
@@ -92,7 +95,8 @@ file_has() {
   grep -qE "^[^#]*($2)" "$1"
 }
 
-# Succeeds if the API server responds, and its mirror Pod is ready and has a flag that matches this regular expression.
+# Succeeds if the API server responds, and its mirror Pod is ready and has a flag that matches this regular
+# expression.
 apiserver_has() {
   get pods -n kube-system -l component=kube-apiserver -o json 2>/dev/null |
     jq --arg flag "$1" '.items[0] | (.spec.containers[0].command | any(test($flag))) and .status.containerStatuses[0].ready' | grep -q true

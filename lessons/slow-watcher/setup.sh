@@ -5,8 +5,8 @@ for thing in door=shut lamp=off window=shut; do
   kubectl create configmap "${thing%=*}" -n house --from-literal=state="${thing#*=}"
   echo "${thing#*=}" > "copy/${thing%=*}"
 done
-# Wait for this automatically created ConfigMap, so that it is older than the resourceVersion saved below. The label added next lets the
-# lesson list only its own ConfigMaps.
+# Wait for this automatically created ConfigMap, so that it is older than the resourceVersion saved below. The
+# label added next lets the lesson list only its own ConfigMaps.
 kubectl wait -n house --for=create configmap/kube-root-ca.crt --timeout=60s
 kubectl label configmap -n house door lamp window part-of=house
 kubectl get --raw /api/v1/namespaces/house/configmaps | jq -r .metadata.resourceVersion | tee /var/tmp/first-version > version

@@ -1,6 +1,6 @@
 /**
- * Rewrites the results in `docs/results/conformance.md`: `node scripts/conformance/main.ts FOLDER…`. Each folder holds the JUnit reports of one run,
- * and its name selects the run's row.
+ * Rewrites the results in `docs/results/conformance.md`: `node scripts/conformance/main.ts FOLDER…`. Each
+ * folder holds the JUnit reports of one run, and its name selects the run's row.
  */
 import { globSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';

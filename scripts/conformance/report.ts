@@ -1,4 +1,7 @@
-/** Turns the JUnit reports of Kubernetes' end-to-end suite into the tables of `docs/results/conformance.md`. Pure. */
+/**
+ * Turns the JUnit reports of Kubernetes' end-to-end suite into the tables of `docs/results/conformance.md`.
+ * Pure.
+ */
 export interface CaseResult {
   /** The suite's name for the case, without its labels: `[sig-apps] Job should …`. */
   readonly name: string;
@@ -26,8 +29,9 @@ function unescape(text: string): string {
 }
 
 /**
- * Merges the JUnit reports of one run. A failed case stays failed even if a rerun passes. Cases that are marked as skipped without a reason
- * are ignored, because that is how a report lists the cases that its filter excluded.
+ * Merges the JUnit reports of one run. A failed case stays failed even if a rerun passes. Cases that are
+ * marked as skipped without a reason are ignored, because that is how a report lists the cases that its
+ * filter excluded.
  */
 export function mergeReports(reports: readonly string[]): CaseResult[] {
   const cases = new Map<string, CaseResult>();

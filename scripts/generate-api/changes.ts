@@ -1,4 +1,7 @@
-/** Compares the tables of two releases. The result is the work that is left after the generated files have been replaced. */
+/**
+ * Compares the tables of two releases. The result is the work that is left after the generated files have
+ * been replaced.
+ */
 import type { Deprecation } from './deprecations.ts';
 import type { Tables } from './derive.ts';
 import type { GateRow } from './feature-gates.ts';
@@ -65,12 +68,18 @@ function deprecationText({ removedIn, replacement }: Deprecation): string {
   return (removedIn ? `, to be removed in ${removedIn}` : '') + (replacement ? `; use ${replacement}` : '');
 }
 
-/** Converts `io.k8s.api.apps.v1.DeploymentSpec` to `apps.DeploymentSpec`, so that a change in several API versions is listed once. */
+/**
+ * Converts `io.k8s.api.apps.v1.DeploymentSpec` to `apps.DeploymentSpec`, so that a change in several API
+ * versions is listed once.
+ */
 function typeName(id: string): string {
   return id.replace(/^.*\.(\w+)\.v\d\w*(\.\w+)$/, '$1$2');
 }
 
-/** Lists the fields that the other release's type lacks. If it lacks that API version, the type's other versions are compared. */
+/**
+ * Lists the fields that the other release's type lacks. If it lacks that API version, the type's other
+ * versions are compared.
+ */
 function fieldsOnlyIn(one: Tables, other: Tables): string[] {
   const others = Map.groupBy(Object.values(other.schema), ({ id }) => typeName(id));
   const withDefault = (gate: string) => `${gate}: ${one.gates[gate]?.[1] === false ? 'off' : 'on'}`;
@@ -95,7 +104,10 @@ function typesOnlyIn(one: Tables, other: Tables): string[] {
     .map(({ id, fields }) => `${typeName(id)}: ${Object.keys(fields).join(' ') || '(none)'}`);
 }
 
-/** Lists the fields of both releases whose type, merge rules, default or feature gates differ, or that only one release requires. */
+/**
+ * Lists the fields of both releases whose type, merge rules, default or feature gates differ, or that only
+ * one release requires.
+ */
 function changedFields(old: Tables, next: Tables): string[] {
   const factsOf = ({ schema }: Tables) => {
     // A short name can move to another API version, so references are compared by their full names.

@@ -1,4 +1,7 @@
-/** Reads when each version of a kind is deprecated and removed. Upstream states this in the `APILifecycle…` methods of its Go types. */
+/**
+ * Reads when each version of a kind is deprecated and removed. Upstream states this in the `APILifecycle…`
+ * methods of its Go types.
+ */
 import { packageOf, type Sources } from './sources.ts';
 import { type GroupVersionKind, kindName } from './swagger.ts';
 
@@ -13,7 +16,10 @@ export type DeprecationTable = Readonly<Record<string, Deprecation>>;
 
 const METHOD = /^func \(\w+ \*(\w+)\) APILifecycle(Deprecated|Removed|Replacement)\(.*?\n(.*?)^\}/gms;
 
-/** Returns the kinds that are deprecated in Kubernetes 1.`minor`. `kinds` is keyed by the names of their definitions. */
+/**
+ * Returns the kinds that are deprecated in Kubernetes 1.`minor`. `kinds` is keyed by the names of their
+ * definitions.
+ */
 export function deprecationTable(
   sources: Sources,
   kinds: ReadonlyMap<string, GroupVersionKind>,

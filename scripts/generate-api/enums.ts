@@ -1,8 +1,8 @@
 import type { GoTypes } from './go-types.ts';
 
 /**
- * The content of `generated/enums.json`: the sorted values of each enum field, keyed by the definition's full name and then by the field's
- * name.
+ * The content of `generated/enums.json`: the sorted values of each enum field, keyed by the definition's full
+ * name and then by the field's name.
  */
 export type EnumTable = Record<string, Record<string, readonly string[]>>;
 

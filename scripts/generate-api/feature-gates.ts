@@ -1,8 +1,13 @@
-/** Reads the state of each feature gate in one release, from upstream's lists of how the gates changed over time. */
+/**
+ * Reads the state of each feature gate in one release, from upstream's lists of how the gates changed over
+ * time.
+ */
 import { parse } from 'yaml';
 import type { Sources } from './sources.ts';
 
-/** The stage is spelled as in the metric `kubernetes_feature_enabled`, where it is empty for a stable feature. */
+/**
+ * The stage is spelled as in the metric `kubernetes_feature_enabled`, where it is empty for a stable feature.
+ */
 export type GateRow = readonly [stage: string, isDefault: boolean, isLocked: boolean];
 export type GateTable = Readonly<Record<string, GateRow>>;
 
@@ -29,7 +34,8 @@ export function gateTable(sources: Sources, minor: number): GateTable {
   const gates = [...(parse(sources('gates')[0].text) as Gate[]), ...clientGates(sources)];
   const rows = gates.flatMap(({ name, versionedSpecs }) => {
     const reached = versionedSpecs.filter(({ version }) => Number(version.split('.')[1]) <= minor);
-    // A second state for the same release applies only with a raised --min-compatibility-version, so the first one is the default.
+    // A second state for the same release applies only with a raised --min-compatibility-version, so the
+    // first one is the default.
     const state = reached.find(({ version }) => version === reached.at(-1)?.version);
     if (state === undefined) return [];
     const stage = STAGES[state.preRelease];
@@ -59,7 +65,10 @@ function clientGates(sources: Sources): Gate[] {
   return gates;
 }
 
-/** Generates `generated/feature-gates.ts`. It is TypeScript rather than JSON, so that the stages have literal types. */
+/**
+ * Generates `generated/feature-gates.ts`. It is TypeScript rather than JSON, so that the stages have literal
+ * types.
+ */
 export function gatesSource(gates: GateTable): string {
   const lines = Object.entries(gates).map(
     ([name, [stage, isDefault, isLocked]]) => `  ${name}: ['${stage}', ${isDefault}, ${isLocked}],\n`,

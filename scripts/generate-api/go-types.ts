@@ -1,6 +1,7 @@
 /**
- * Reads upstream's Go types, for the facts that the OpenAPI spec lacks: enum values, pointers, `omitempty`, defaults and feature gates.
- * Types are identified by their names in the OpenAPI spec, such as `io.k8s.api.core.v1.Pod`.
+ * Reads upstream's Go types, for the facts that the OpenAPI spec lacks: enum values, pointers, `omitempty`,
+ * defaults and feature gates. Types are identified by their names in the OpenAPI spec, such as
+ * `io.k8s.api.core.v1.Pod`.
  */
 import path from 'node:path';
 import { packageOf, type SourceFile } from './sources.ts';

@@ -1,7 +1,7 @@
 /**
- * Assigns each definition a short name, such as `Pod` for `io.k8s.api.core.v1.Pod`. If several definitions would get the same short name,
- * only one keeps it. Stable kinds take priority, followed by the groups core, meta and rbac. The other definitions are prefixed with their
- * group and version (`DiscoveryV1EndpointPort`).
+ * Assigns each definition a short name, such as `Pod` for `io.k8s.api.core.v1.Pod`. If several definitions
+ * would get the same short name, only one keeps it. Stable kinds take priority, followed by the groups core,
+ * meta and rbac. The other definitions are prefixed with their group and version (`DiscoveryV1EndpointPort`).
  */
 export function shortNames(definitions: readonly string[], kinds: ReadonlySet<string>): Map<string, string> {
   const names = new Map<string, string>();
@@ -14,8 +14,8 @@ export function shortNames(definitions: readonly string[], kinds: ReadonlySet<st
 }
 
 /**
- * Returns a definition's priority for a short name; lower wins. Stable versions rank before alpha and beta versions, and higher stable
- * versions before lower ones.
+ * Returns a definition's priority for a short name; lower wins. Stable versions rank before alpha and beta
+ * versions, and higher stable versions before lower ones.
  */
 function rank(id: string, kinds: ReadonlySet<string>): number {
   const [, major = '0', stage] = /\.v(\d+)(alpha|beta)?\d*\./.exec(id) ?? [];

@@ -4,8 +4,8 @@ import type { SourceFile } from './sources.ts';
 type Fields = Record<string, readonly (string | number)[]>;
 
 /**
- * Reads the field numbers from the `generated.proto` files. Upstream generates these files from its Go types, so they use few
- * features of the language: messages without nesting, with optional, repeated and map fields.
+ * Reads the field numbers from the `generated.proto` files. Upstream generates these files from its Go types,
+ * so they use few features of the language: messages without nesting, with optional, repeated and map fields.
  */
 export function readProtoFiles(files: readonly SourceFile[]): ProtobufFields {
   const messages: Record<string, Fields> = {};

@@ -9,11 +9,12 @@ import type { Swagger } from './swagger.ts';
 export type ProtobufFields = Readonly<Record<string, Readonly<Record<string, readonly (string | number)[]>>>>;
 
 /**
- * The format of `generated/protobuf.json`: message → field number → [JSON name, type, label?]. `type` is a protobuf scalar or another
- * message in this table. `label` is "repeated" or "map" (map keys are always strings).
+ * The format of `generated/protobuf.json`: message → field number → [JSON name, type, label?]. `type` is a
+ * protobuf scalar or another message in this table. `label` is "repeated" or "map" (map keys are always
+ * strings).
  *
- * Two JSON names are special. An empty name marks an embedded Go struct, whose fields are inlined into the parent. `[]` marks a message
- * that is just this list in JSON (`ExtraValue`).
+ * Two JSON names are special. An empty name marks an embedded Go struct, whose fields are inlined into the
+ * parent. `[]` marks a message that is just this list in JSON (`ExtraValue`).
  */
 export type ProtobufTable = Record<
   string,
@@ -71,7 +72,10 @@ export function protobufTable(
   return Object.fromEntries(Object.entries(table).sort(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** Returns the JSON name of a protobuf field. The two usually match, but can differ in case or special characters (`uID`, `$ref`). */
+/**
+ * Returns the JSON name of a protobuf field. The two usually match, but can differ in case or special
+ * characters (`uID`, `$ref`).
+ */
 function jsonName(field: string, jsonNames: readonly string[] | undefined): string | undefined {
   if (jsonNames === undefined || jsonNames.includes(field)) return field;
   const folded = field.toLowerCase();

@@ -26,8 +26,8 @@ export interface Subresource {
   version: string;
   kind: string;
   /**
-   * Absent for the options kinds of connect subresources, such as `PodExecOptions`. Those options are sent as query parameters, so there is
-   * no request body.
+   * Absent for the options kinds of connect subresources, such as `PodExecOptions`. Those options are sent as
+   * query parameters, so there is no request body.
    */
   schema?: string;
   verbs: string[];

@@ -2,9 +2,9 @@ import type { GoField, GoTypes } from './go-types.ts';
 import { type Definition, type Property, refTarget, type Swagger } from './swagger.ts';
 
 /**
- * One field in `generated/schema.json`. To keep the table small, a scalar field is written as just its type name (`"string"`, `"int32"`),
- * and only other fields are written as objects. A `*` before the type name means that the zero value differs from an unset field, as with a
- * Go pointer.
+ * One field in `generated/schema.json`. To keep the table small, a scalar field is written as just its type
+ * name (`"string"`, `"int32"`), and only other fields are written as objects. A `*` before the type name
+ * means that the zero value differs from an unset field, as with a Go pointer.
  */
 export type FieldRow = string | FieldObject;
 
@@ -27,7 +27,10 @@ export interface DefinitionRow {
   required?: readonly string[];
   /** The fields that Go serializes even when they are not set, each with the value that it then writes. */
   zeros?: Record<string, unknown>;
-  /** The defaults that upstream declares in its types. Server-side apply uses them for the keys that a list element leaves out. */
+  /**
+   * The defaults that upstream declares in its types. Server-side apply uses them for the keys that a list
+   * element leaves out.
+   */
   defaults?: Record<string, unknown>;
   /** The feature gates that each field needs. */
   gates?: Record<string, readonly string[]>;
@@ -51,14 +54,18 @@ const SCALARS: Readonly<Record<string, string>> = {
 const SCHEMA_OR_ANY = /\.JSONSchemaPropsOr\w+$/;
 const SCHEMA = 'JSONSchemaProps';
 
-/** Corrections to upstream's `+featureGate` markers, where one is missing or differs from what upstream's API server does. */
+/**
+ * Corrections to upstream's `+featureGate` markers, where one is missing or differs from what upstream's API
+ * server does.
+ */
 const CORRECTED_GATES: Readonly<Record<string, readonly string[]>> = {
   'ContainerStatus.stopSignal': [],
   'DeploymentStatus.terminatingReplicas': ['DeploymentReplicaSetTerminatingReplicas'],
   'Lifecycle.stopSignal': ['ContainerStopSignals'],
   'ReplicaSetStatus.terminatingReplicas': ['DeploymentReplicaSetTerminatingReplicas'],
   'TopologySpreadConstraint.matchLabelKeys': ['MatchLabelKeysInPodTopologySpread'],
-  // The rules of a PersistentVolumeClaim drop the whole reference, because it would otherwise name a local object.
+  // The rules of a PersistentVolumeClaim drop the whole reference, because it would otherwise name a local
+  // object.
   'TypedObjectReference.namespace': [],
   'VolumeProjection.podCertificate': ['PodCertificateRequest'],
 };
@@ -114,13 +121,16 @@ function definitionRow(
     fields,
     ...(definition.required === undefined ? {} : { required: definition.required }),
     ...Object.fromEntries(fromGo),
-    // DeleteOptions and WatchEvent are registered in every group, so only kinds with a single group and version get a `gvk`.
+    // DeleteOptions and WatchEvent are registered in every group, so only kinds with a single group and
+    // version get a `gvk`.
     ...(gvks?.length === 1 ? { gvk: gvks.map((g) => [g.group, g.version, g.kind] as const) } : {}),
     ...(mapType === undefined ? {} : { mapType }),
   };
 }
 
-/** The JSON of an empty value, for the types that are structs in Go. `omitempty` has no effect on a struct. */
+/**
+ * The JSON of an empty value, for the types that are structs in Go. `omitempty` has no effect on a struct.
+ */
 const STRUCT_ZEROS: Readonly<Record<string, unknown>> = {
   any: null,
   'int-or-string': 0,

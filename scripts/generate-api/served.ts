@@ -1,6 +1,9 @@
 /** Facts about the served resources that upstream's published files lack. */
 
-/** Upstream's storage prefixes under `/registry/` that differ from the plural, keyed by `group/plural` (or the plural in the core group). */
+/**
+ * Upstream's storage prefixes under `/registry/` that differ from the plural, keyed by `group/plural` (or the
+ * plural in the core group).
+ */
 export const STORAGE_PREFIXES: Readonly<Record<string, string>> = {
   endpoints: 'services/endpoints',
   nodes: 'minions',

@@ -9,7 +9,10 @@ import { extract } from 'tar-stream';
 const STAGING = 'staging/src/k8s.io/';
 const API_REPOSITORIES = `${STAGING}{api,apimachinery,apiextensions-apiserver,kube-aggregator}`;
 
-/** The path of each input in the repository. `*` matches part of a name, `**` any folders, and `{a,b}` either word. */
+/**
+ * The path of each input in the repository. `*` matches part of a name, `**` any folders, and `{a,b}` either
+ * word.
+ */
 export const INPUTS = {
   version: `${STAGING}component-base/version/base.go`,
   openapi: 'api/openapi-spec/swagger.json',
@@ -29,7 +32,10 @@ export interface SourceFile {
 /** Returns the files of an input, sorted by path. Throws if there are none. */
 export type Sources = (input: keyof typeof INPUTS) => readonly [SourceFile, ...SourceFile[]];
 
-/** Converts a file such as `staging/src/k8s.io/api/core/v1/types.go` to its package's name in OpenAPI, `io.k8s.api.core.v1`. */
+/**
+ * Converts a file such as `staging/src/k8s.io/api/core/v1/types.go` to its package's name in OpenAPI,
+ * `io.k8s.api.core.v1`.
+ */
 export function packageOf(file: SourceFile): string {
   return `io.k8s.${path.posix.dirname(file.path).slice(STAGING.length).replaceAll('/', '.')}`;
 }

@@ -30,7 +30,10 @@ export type Quantity = string;
 export type IntOrString = number | string;
 `;
 
-/** Generates `generated/types.ts`, with one interface per definition. Only type imports use it, so its size has no runtime cost. */
+/**
+ * Generates `generated/types.ts`, with one interface per definition. Only type imports use it, so its size
+ * has no runtime cost.
+ */
 export function typesSource(
   table: Readonly<Record<string, DefinitionRow>>,
   kinds: ReadonlySet<string>,
@@ -43,7 +46,10 @@ export function typesSource(
   return `${imports}\n${TIME_ALIASES}\n${interfaces.join('\n')}`;
 }
 
-/** Generates `generated/kinds.ts`: a type and a constant of the same name for each served kind, and re-exports of the other types. */
+/**
+ * Generates `generated/kinds.ts`: a type and a constant of the same name for each served kind, and re-exports
+ * of the other types.
+ */
 export function kindsSource(
   table: Readonly<Record<string, DefinitionRow>>,
   resources: readonly Resource[],
@@ -65,7 +71,10 @@ export function kindsSource(
   );
 }
 
-/** Reports whether a definition is a list kind such as `PodList`, which is written `KubeList<Pod>` in TypeScript. */
+/**
+ * Reports whether a definition is a list kind such as `PodList`, which is written `KubeList<Pod>` in
+ * TypeScript.
+ */
 export function isList(name: string, row: DefinitionRow): boolean {
   return row.gvk !== undefined && name.endsWith('List') && 'items' in row.fields;
 }

@@ -4,8 +4,8 @@ import { readFileSync } from 'node:fs';
 const nowNs = process.hrtime.bigint.bind(process.hrtime);
 
 /**
- * Returns the time in ms on a clock that stops while the process waits for a CPU. Durations on this clock hardly
- * depend on the machine's load.
+ * Returns the time in ms on a clock that stops while the process waits for a CPU. Durations on this clock
+ * hardly depend on the machine's load.
  */
 export function activeMs(pid: number | 'self'): number {
   return Number(nowNs()) / 1e6 - schedulerMs(pid, 1);

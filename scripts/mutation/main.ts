@@ -1,6 +1,6 @@
 /**
- * Mutation testing: makes small changes to the sources, one at a time, and prints those that no unit test of the
- * same package notices. docs/internals/testing.md describes the method.
+ * Mutation testing: makes small changes to the sources, one at a time, and prints those that no unit test of
+ * the same package notices. docs/internals/testing.md describes the method.
  */
 import { existsSync, globSync, mkdirSync, readFileSync } from 'node:fs';
 import { dirname, join, relative, resolve } from 'node:path';
@@ -31,7 +31,9 @@ function sourcesAt(path: string): string[] {
   return files.length > 0 ? files : exitWithUsageError(`${path} has no source files of a package`);
 }
 
-/** Returns a random sample in the order of the sources. Edits of other lines do not change a mutant's chance. */
+/**
+ * Returns a random sample in the order of the sources. Edits of other lines do not change a mutant's chance.
+ */
 function sampleOf(mutants: readonly Mutant[], count: number, seed: string): Mutant[] {
   const lots = mutants.map((mutant) => hashOf(seed, idOf(mutant)));
   const drawn = new Set(lots.toSorted().slice(0, count));

@@ -1,4 +1,6 @@
-/** Finds the mutants of a source file, and compiles them all into one module in which each can be switched on. */
+/**
+ * Finds the mutants of a source file, and compiles them all into one module in which each can be switched on.
+ */
 import { stripTypeScriptTypes } from 'node:module';
 import { type ESTree, parseSync, Visitor } from 'rolldown/utils';
 
@@ -10,7 +12,9 @@ interface Range {
 export interface Mutant {
   readonly file: string;
   readonly line: number;
-  /** The change and the text around it, such as `if (ms «> → >=» 0)`. Edits of other lines do not affect it. */
+  /**
+   * The change and the text around it, such as `if (ms «> → >=» 0)`. Edits of other lines do not affect it.
+   */
   readonly change: string;
   /** The expression that changes. */
   readonly range: Range;
@@ -115,8 +119,8 @@ function describe(source: string, { start, end }: Range, text: string): string {
 }
 
 /**
- * Returns JavaScript in which each mutated expression asks the global `$mutation` (worker.ts) which version to
- * evaluate. The mutants are numbered from `firstNumber`.
+ * Returns JavaScript in which each mutated expression asks the global `$mutation` (worker.ts) which version
+ * to evaluate. The mutants are numbered from `firstNumber`.
  */
 export function instrument(source: string, mutants: readonly Mutant[], firstNumber: number): string {
   const code = stripTypeScriptTypes(source);
@@ -130,7 +134,8 @@ export function instrument(source: string, mutants: readonly Mutant[], firstNumb
       outermostFirst.shift();
       const { number, range, replacement } = next;
       const original = render(range);
-      // A replacement without side effects is evaluated too, to see whether it makes a difference in this test.
+      // A replacement without side effects is evaluated too, to see whether it makes a difference in this
+      // test.
       const isComparable = replacement !== 'undefined' && !IMPURE.test(replacement);
       const unchanged = isComparable
         ? `$mutation.compare(${number}, (${original}), $mutation.isRecording && (() => (${replacement})))`

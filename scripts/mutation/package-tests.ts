@@ -201,8 +201,9 @@ export class PackageTests {
     const hasPassed = ({ name }: Test) => !failed.includes(name) && ended.some(({ test }) => test === name);
     attempts.passed.push(...tests.filter(hasPassed).map(({ key }) => key));
 
-    // A failure only counts if the test then passes without the mutant, and fails again with it. The second run
-    // gives a test that polls the time to reach its own deadline, because the mutant may only have delayed it.
+    // A failure only counts if the test then passes without the mutant, and fails again with it. The second
+    // run gives a test that polls the time to reach its own deadline, because the mutant may only have
+    // delayed it.
     const waitMs = timeout === 'waiting' ? PATIENT_WAIT_MS : WAIT_MS;
     const again =
       (await this.#passesUnchanged(suspect)) && (await this.#run(mutated, [suspect], mutant, waitMs));

@@ -1,7 +1,7 @@
 /**
- * Runs a command where a mutant cannot harm the machine, even if it deletes the wrong folder or kills the wrong
- * process. The command gets its own user, mount, network and PID namespaces, a read-only view of the files, an
- * empty /tmp and /run, no disks in /dev, and no network but loopback.
+ * Runs a command where a mutant cannot harm the machine, even if it deletes the wrong folder or kills the
+ * wrong process. The command gets its own user, mount, network and PID namespaces, a read-only view of the
+ * files, an empty /tmp and /run, no disks in /dev, and no network but loopback.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,6 @@
-/** Saves results on disk under a hash of their inputs, so that a later run continues where this one stopped. */
+/**
+ * Saves results on disk under a hash of their inputs, so that a later run continues where this one stopped.
+ */
 import { hash } from 'node:crypto';
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,6 +1,7 @@
 /**
- * A process that runs selected tests again and again, with one mutant switched on or none. It loads the sources
- * once, because that takes far longer than most tests. Only the test file is loaded again for each run.
+ * A process that runs selected tests again and again, with one mutant switched on or none. It loads the
+ * sources once, because that takes far longer than most tests. Only the test file is loaded again for each
+ * run.
  *
  * This file is the process's test reporter, and it replaces `node:test` for the test files.
  */

@@ -9,8 +9,8 @@ import { PACKED_SOURCES, readPageText } from '../../packages/learn/src/page-text
 import { bundle, bundleLibrary } from './bundle.ts';
 
 /**
- * Builds the files of the published package that are not in the repository. `npm pack` runs this, and so does npm for an install from a git
- * URL.
+ * Builds the files of the published package that are not in the repository. `npm pack` runs this, and so does
+ * npm for an install from a git URL.
  */
 const ROOT = resolve(import.meta.dirname, '../..');
 

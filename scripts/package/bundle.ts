@@ -6,18 +6,21 @@ import { descriptionsAsFiles } from './descriptions.ts';
 import { FEWER_FILES, SMALL_TEXT, TREESHAKE, tablesAsFiles } from './quick-start.ts';
 
 /**
- * Bundles the sources into CommonJS modules in the folder `shared`. Each program gets a short entry file, which
- * starts it through `loader.ts`.
+ * Bundles the sources into CommonJS modules in the folder `shared`. Each program gets a short entry file,
+ * which starts it through `loader.ts`.
  */
 const ROOT = resolve(import.meta.dirname, '../..');
 const CLI = join(ROOT, 'packages/cli/src');
 const OWN = /^(@kubelab\/|raft-consensus$)/;
 /**
- * Modules that are never bundled: Node.js built-ins, packages that load files relative to their own location, and optional native
- * dependencies of other packages.
+ * Modules that are never bundled: Node.js built-ins, packages that load files relative to their own location,
+ * and optional native dependencies of other packages.
  */
 const NEVER_BUNDLED = /^(node:|dockerode$|bufferutil$|utf-8-validate$)/;
-/** Matches a reference to the script of a worker thread or a helper process. Each such script must be bundled as a separate file. */
+/**
+ * Matches a reference to the script of a worker thread or a helper process. Each such script must be bundled
+ * as a separate file.
+ */
 const WORKER = /new URL\('\.\/([\w-]+)\.ts', import\.meta\.url\)/g;
 
 /** The module ID of `v8-flags.ts` in a bundle. The loader provides this module. */
@@ -30,7 +33,10 @@ export interface BundleOptions {
   readonly command: string;
   /** The folder with the entry files of child processes, relative to the bundle. */
   readonly siblings: string;
-  /** Whether dependencies are bundled too, which avoids resolving hundreds of files. The published bundle contains only our code. */
+  /**
+   * Whether dependencies are bundled too, which avoids resolving hundreds of files. The published bundle
+   * contains only our code.
+   */
   readonly withPackages: boolean;
   /** A JavaScript expression for the folder of the code cache. The entry files evaluate it. */
   readonly cacheFolder: string;
@@ -143,8 +149,8 @@ function replacedModules({ command, siblings }: BundleOptions): Plugin {
 }
 
 /**
- * Rewrites `import.meta` so that each bundled module reports the location of its source file. Sources use it to find other files (proto
- * files, scripts, pages), which have the same paths in the package.
+ * Rewrites `import.meta` so that each bundled module reports the location of its source file. Sources use it
+ * to find other files (proto files, scripts, pages), which have the same paths in the package.
  */
 function places(target: string): Plugin {
   return {
@@ -152,7 +158,8 @@ function places(target: string): Plugin {
     transform(code, id) {
       if (!id.endsWith('.ts') || !code.includes('import.meta')) return null;
       const place = relative(dirname(target), id);
-      // `META` stands for `import.meta.url` until the last step below, so that the earlier replacements do not rewrite it.
+      // `META` stands for `import.meta.url` until the last step below, so that the earlier replacements do
+      // not rewrite it.
       const at = (path: string) => `new URL(${JSON.stringify(path)}, META)`;
       const rewritten = code
         .replaceAll(STARTS_PROGRAM, '')

@@ -1,11 +1,14 @@
-// Prints the path of the Node.js that an installed kubelab runs on. That is the user's own, unless it comes from
-// a Linux distribution. Such a build loads further files, so it does not run in the toolbox image.
+// Prints the path of the Node.js that an installed kubelab runs on. That is the user's own, unless it comes
+// from a Linux distribution. Such a build loads further files, so it does not run in the toolbox image.
 //
-// Node.js cannot be a dependency of the package. npm would link it into the project's node_modules/.bin, and all
-// scripts of that project would then run on it.
+// Node.js cannot be a dependency of the package. npm would link it into the project's node_modules/.bin, and
+// all scripts of that project would then run on it.
 const [cache, mode] = process.argv.slice(2);
 
-/** Downloads the official build once. All but the toolbox works without it, so a failed download is not repeated. */
+/**
+ * Downloads the official build once. All but the toolbox works without it, so a failed download is not
+ * repeated.
+ */
 function portableNode() {
   const { existsSync } = require('node:fs');
   const build = require('./node-builds.json')[`${process.platform}-${process.arch}`];
@@ -42,7 +45,8 @@ function download({ spec, integrity }, path) {
       draft,
       '--prefer-offline',
       '--no-dry-run',
-      // npm runs in the project for the sake of its .npmrc, but must ignore that it asks for another package manager.
+      // npm runs in the project for the sake of its .npmrc, but must ignore that it asks for another package
+      // manager.
       '--force',
       '--loglevel=error',
     );

@@ -7,7 +7,10 @@ import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type { DebugRequest } from '../../packages/lab/src/drivers/edited-code.ts';
 
-/** `folder` is the bundle's, and `source` is the program's main file in the checkout. Returns false if the bundle has to run. */
+/**
+ * `folder` is the bundle's, and `source` is the program's main file in the checkout. Returns false if the
+ * bundle has to run.
+ */
 export function runFromSources(folder: string, program: string, source: string): boolean {
   const read = (name: string) =>
     existsSync(join(folder, name)) ? readFileSync(join(folder, name), 'utf8') : undefined;

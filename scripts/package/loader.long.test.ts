@@ -38,7 +38,10 @@ function bundleOf(t: TestContext, source: string) {
   return { root, shared, write, run, cached, cacheFile };
 }
 
-/** Caches the code of another module under the checksum of this one, so that a test can see whether it is used. */
+/**
+ * Caches the code of another module under the checksum of this one, so that a test can see whether it is
+ * used.
+ */
 function plantCode({ root, shared }: { root: string; shared: string }, source: string) {
   const script = new Script(`(function (exports, require, module, __filename, __dirname) {${source}\n})`);
   const exports = { word: () => '' };

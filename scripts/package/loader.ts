@@ -19,7 +19,10 @@ export { runFromSources } from './from-sources.ts';
 
 /** How long after loading a file its code is saved, unless the process exits earlier. */
 const WARM_UP_MS = 10_000;
-/** Different processes call different functions of a shared file, so a second run adds to the first one's code. */
+/**
+ * Different processes call different functions of a shared file, so a second run adds to the first one's
+ * code.
+ */
 const RUNS = 2;
 /** Built-in modules that many processes import but do not use. Each takes time and memory to load. */
 const LOADED_ON_USE =
@@ -78,7 +81,9 @@ class Loader {
     return module.exports;
   }
 
-  /** Caches the top level of each file that has no cached code, for processes that cannot write to the cache. */
+  /**
+   * Caches the top level of each file that has no cached code, for processes that cannot write to the cache.
+   */
   precompile(): void {
     if (this.#cache?.prepare() !== true) return;
 

@@ -3,14 +3,14 @@ import { basename } from 'node:path';
 import type { OutputOptions, Plugin, TreeshakingOptions } from 'rolldown';
 
 /**
- * Optional optimizations that reduce the start-up time and memory use of bundled processes. Names and line breaks are preserved, so that
- * stack traces stay readable. ADR 0058 lists the gain from each one.
+ * Optional optimizations that reduce the start-up time and memory use of bundled processes. Names and line
+ * breaks are preserved, so that stack traces stay readable. ADR 0058 lists the gain from each one.
  */
 const isOwn = (id: string) => !id.includes('/node_modules/');
 
 /**
- * Marks our modules as free of side effects, so that a process includes only the modules it uses instead of everything that an `index.ts`
- * exports.
+ * Marks our modules as free of side effects, so that a process includes only the modules it uses instead of
+ * everything that an `index.ts` exports.
  */
 export const TREESHAKE: TreeshakingOptions = {
   moduleSideEffects: (id, isExternal) =>
@@ -39,8 +39,8 @@ export const FEWER_FILES: OutputOptions = {
 };
 
 /**
- * Emits ASCII-only output without comments. V8 keeps every file's source text in memory, and a single two-byte character makes it use two
- * bytes per character for the whole file.
+ * Emits ASCII-only output without comments. V8 keeps every file's source text in memory, and a single
+ * two-byte character makes it use two bytes per character for the whole file.
  */
 export const SMALL_TEXT: OutputOptions = {
   comments: false,
@@ -48,7 +48,8 @@ export const SMALL_TEXT: OutputOptions = {
 };
 
 /**
- * Emits JSON tables as separate files instead of inlining them. JSON parses faster than JavaScript, and its text is not retained in memory.
+ * Emits JSON tables as separate files instead of inlining them. JSON parses faster than JavaScript, and its
+ * text is not retained in memory.
  */
 export const tablesAsFiles: Plugin = {
   name: 'tables-as-files',

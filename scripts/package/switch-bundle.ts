@@ -5,7 +5,9 @@ import { expecting } from '../../packages/component-base/src/errors.ts';
 /** How long a bundle is kept after it was replaced, because running members still load chunks from it. */
 const KEPT_MS = 30 * 24 * 3_600_000;
 
-/** Makes new members use the bundle `name` in `folder`, and deletes the bundles that were replaced long ago. */
+/**
+ * Makes new members use the bundle `name` in `folder`, and deletes the bundles that were replaced long ago.
+ */
 export async function switchBundle(folder: string, name: string): Promise<void> {
   const current = join(folder, 'current');
   const now = new Date();

@@ -17,7 +17,8 @@ async function loadWithBudget(file: string): Promise<void> {
   after(() => assertWithinBudget(loading + cpuSeconds() - testsStart));
 }
 
-// Delay all tests until every file is loaded, because loading a file would disturb the timing of a running test.
+// Delay all tests until every file is loaded, because loading a file would disturb the timing of a running
+// test.
 const loaded = Promise.withResolvers<void>();
 before(() => loaded.promise);
 // Each file is a suite, so that its hooks apply only to its own tests, and its duration is reported.
@@ -26,8 +27,8 @@ for (const file of process.argv.slice(2))
     suite(relative('.', file), () => loadWithBudget(file).finally(next));
   });
 
-// Force the process to exit, because a test that fails before closing its server would keep it alive. This hook runs after the test files'
-// own `after` hooks.
+// Force the process to exit, because a test that fails before closing its server would keep it alive. This
+// hook runs after the test files' own `after` hooks.
 after(() => {
   setTimeout(() => {
     console.error(`still open after the last test: ${process.getActiveResourcesInfo().join(', ')}`);

@@ -1,6 +1,6 @@
 /**
- * Collects the coverage files that Node.js processes write to `NODE_V8_COVERAGE`, and merges them. Node's test runner can only merge the
- * files of one run, and `run-tests.ts` makes many.
+ * Collects the coverage files that Node.js processes write to `NODE_V8_COVERAGE`, and merges them. Node's
+ * test runner can only merge the files of one run, and `run-tests.ts` makes many.
  */
 import { globSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import type { Profiler } from 'node:inspector';

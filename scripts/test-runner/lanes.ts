@@ -1,4 +1,7 @@
-/** Assigns each test file to a lane (a group of tests, such as `unit` or `e2e`), and determines which files may run concurrently. */
+/**
+ * Assigns each test file to a lane (a group of tests, such as `unit` or `e2e`), and determines which files
+ * may run concurrently.
+ */
 import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
@@ -13,7 +16,10 @@ export function laneOf(file: string): Lane {
   return LANES.find((lane) => file.endsWith(`.${lane}.test.ts`)) ?? 'unit';
 }
 
-/** Returns the lane's test files whose paths contain any of `words`. Files in `tests/` come first, because they take the longest. */
+/**
+ * Returns the lane's test files whose paths contain any of `words`. Files in `tests/` come first, because
+ * they take the longest.
+ */
 export function filesOf(lane: Lane, words: readonly string[]): string[] {
   return ['tests', 'packages/*/src', 'scripts', 'images', 'bench']
     .flatMap((folder) => globSync(`${folder}/**/*.test.ts`, { cwd: ROOT }).toSorted())
@@ -44,7 +50,9 @@ export function filesInShard(files: readonly string[], { index, count }: Shard):
 }
 
 const BATCH_FILES_MAX = 70;
-/** Matches what would affect other files in the same process: top-level `await`, and changes to process state. */
+/**
+ * Matches what would affect other files in the same process: top-level `await`, and changes to process state.
+ */
 const NEEDS_OWN_PROCESS = [
   /^(\S.* )?await /m,
   /process\.env(\.\w+|\[[^\]]+\])? (\?\?)?= |(delete |\.(assign|set|deleteProperty)\()process\.env/,
@@ -59,8 +67,8 @@ function groupOf(file: string): string {
 }
 
 /**
- * Groups the unit test files of each package into batches that share a process. Starting a process and loading the package takes longer
- * than running most test files.
+ * Groups the unit test files of each package into batches that share a process. Starting a process and
+ * loading the package takes longer than running most test files.
  */
 export function batchesOf(files: readonly string[]): string[][] {
   const groups = Map.groupBy(files, groupOf);

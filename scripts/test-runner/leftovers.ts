@@ -2,8 +2,8 @@
  * Removes what test processes leave behind when they are interrupted: labs, engines, browsers and other
  * processes. These would outlive their test, and slow down later ones.
  *
- * Each test process has a list, in which it notes what it creates (tests/support/if-killed.ts). The list's path
- * is in its environment, which also marks every process that it starts.
+ * Each test process has a list, in which it notes what it creates (tests/support/if-killed.ts). The list's
+ * path is in its environment, which also marks every process that it starts.
  */
 import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -24,10 +24,15 @@ export interface Leftover {
   readonly isLast?: true;
 }
 
-/** A run's own list is named `WATCHDOG-GROUP-`, after two process IDs. The list of each test process adds a number. */
+/**
+ * A run's own list is named `WATCHDOG-GROUP-`, after two process IDs. The list of each test process adds a
+ * number.
+ */
 const LISTS = join(RESULTS, 'leftovers');
 const COMMAND_MS = 120_000;
-/** How long detached processes get to exit by themselves. The library's labs, for example, remove themselves. */
+/**
+ * How long detached processes get to exit by themselves. The library's labs, for example, remove themselves.
+ */
 const EXIT_MS = 15_000;
 
 /** Returns the path of this run's list. */
@@ -35,7 +40,10 @@ export function listOfRun(watchdog: number, group: number): string {
   return join(LISTS, `${watchdog}-${group}-`);
 }
 
-/** Starts a process that removes this run's leftovers as soon as the runner has exited. Returns the run's list. */
+/**
+ * Starts a process that removes this run's leftovers as soon as the runner has exited. Returns the run's
+ * list.
+ */
 export function startWatchdog(): string {
   const group = processes().find(({ pid }) => pid === process.pid)?.group;
   const watchdog = spawn(process.execPath, [join(import.meta.dirname, 'watchdog.ts'), String(group)], {

@@ -23,14 +23,16 @@ const FAIL_ON_INTERNAL_ERRORS = join(ROOT, 'packages/component-base/src/testing/
 /** Matches the totals that Node's test runner prints. They are dropped, because `Summary` prints its own. */
 const TOTAL = /^(tests|suites|pass|fail|cancelled|skipped|todo|duration_ms) [\d.]+$/;
 /**
- * How long a test process may take to exit after it has sent all its results. The limit is needed because Node.js can deadlock while
- * exiting (nodejs/node#54918).
+ * How long a test process may take to exit after it has sent all its results. The limit is needed because
+ * Node.js can deadlock while exiting (nodejs/node#54918).
  */
 const EXIT_MS = { batch: 3000, file: 60_000 };
 
 const abbreviate = (message: string) => message.replace(/\s+/g, ' ').slice(0, 400);
 
-/** Runs test files in one process, adds their results to the summary, and returns the text that reports them. */
+/**
+ * Runs test files in one process, adds their results to the summary, and returns the text that reports them.
+ */
 export function runProcess(files: readonly string[], summary: Summary, options: ProcessOptions): Readable {
   const name = files.length === 1 ? files.join() : `${files[0]} and ${files.length - 1} more`;
   return Readable.from(count(name, summary, eventsOf(files, options))).pipe(new spec());
@@ -42,7 +44,8 @@ async function* eventsOf(files: readonly string[], options: ProcessOptions) {
   const stopping = new AbortController();
   const running = new Set<string>();
   let hasReported = false;
-  // Enforce the process timeout with a timer, because the `timeout` option of `run` only applies to individual tests.
+  // Enforce the process timeout with a timer, because the `timeout` option of `run` only applies to
+  // individual tests.
   let timer = setTimeout(() => {
     const doing = running.size === 0 ? 'no test was running' : `running: ${[...running].join(' > ')}`;
     stopping.abort(new Error(`the process was stopped after ${limitMs / 1000} s (${doing})`));

@@ -1,4 +1,6 @@
-/** Removes the leftovers of a test run when the runner exits. Its input closes even if the runner is killed. */
+/**
+ * Removes the leftovers of a test run when the runner exits. Its input closes even if the runner is killed.
+ */
 import { text } from 'node:stream/consumers';
 import { listOfRun, removeLeftovers } from './leftovers.ts';
 

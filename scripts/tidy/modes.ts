@@ -1,11 +1,14 @@
 import type { SourceFile } from './source-files.ts';
 
-/** The packages that deal with labs. In the Kubernetes components, "driver", "upstream" and "hollow" mean other things. */
+/**
+ * The packages that deal with labs. In the Kubernetes components, "driver", "upstream" and "hollow" mean
+ * other things.
+ */
 const LAB_PACKAGES = ['lab', 'supervisor', 'node', 'images', 'cli', 'learn', 'dashboard'];
 
 /**
- * The files that may branch on a lab's driver or mode. These are the drivers themselves, and the code that builds the lab's plan and
- * description from flags and configuration files.
+ * The files that may branch on a lab's driver or mode. These are the drivers themselves, and the code that
+ * builds the lab's plan and description from flags and configuration files.
  */
 const RESOLVERS = [
   /^packages\/lab\/src\/core\/(description|planning|shared-processes|upstream|control-plane-pods)\.ts$/,
@@ -16,7 +19,10 @@ const RESOLVERS = [
 
 const DRIVER = "'(?:docker|netns|hollow|compose)'";
 
-/** Patterns for code that branches on the driver or a mode. Code that only prints the driver's name or passes it on does not match. */
+/**
+ * Patterns for code that branches on the driver or a mode. Code that only prints the driver's name or passes
+ * it on does not match.
+ */
 const MODE_TESTS = [
   new RegExp(`[=!]== ${DRIVER}|case ${DRIVER}`),
   /\b[dD]river(\.name)? [=!]== (?!undefined)|[=!]== [\w.?]*\bdriver\b/,
@@ -28,8 +34,8 @@ const MODE_TESTS = [
 ];
 
 /**
- * Finds the lines of code that check a lab's driver or mode directly, instead of using `describeLab`. Each result has the form
- * `path:line: text`.
+ * Finds the lines of code that check a lab's driver or mode directly, instead of using `describeLab`. Each
+ * result has the form `path:line: text`.
  */
 export function modeTests(files: readonly SourceFile[]): string[] {
   return files

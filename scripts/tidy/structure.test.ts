@@ -17,7 +17,10 @@ function found(rule: typeof circles, texts: Readonly<Record<string, string>>): s
   return rule(files).map((place) => place.replaceAll(SRC, ''));
 }
 
-/** Returns the source text of a dynamic import. The text is split in two, so that the lint rules do not mistake it for a real import. */
+/**
+ * Returns the source text of a dynamic import. The text is split in two, so that the lint rules do not
+ * mistake it for a real import.
+ */
 const lazily = (path: string) => ['await import', `('${path}');`].join('');
 
 test('an import cycle is reported once, including cycles through types and dynamic imports', () => {

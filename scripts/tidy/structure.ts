@@ -9,7 +9,10 @@ function importedPaths(file: SourceFile): string[] {
     .map((specifier) => join(dirname(file.path), specifier));
 }
 
-/** Returns the shortest import cycle through each file, skipping files that are part of an already listed cycle. */
+/**
+ * Returns the shortest import cycle through each file, skipping files that are part of an already listed
+ * cycle.
+ */
 export function circles(files: readonly SourceFile[]): string[] {
   const imports = new Map(files.map((file) => [file.path, importedPaths(file)]));
   const listed = new Set<string>();
@@ -34,8 +37,8 @@ function wayBack(start: string, imports: ReadonlyMap<string, readonly string[]>)
 }
 
 /**
- * Finds the imports between the files and folders in `root` that do not go down to a lower layer. `layers` lists their names from the
- * bottom up. Tests are exempt.
+ * Finds the imports between the files and folders in `root` that do not go down to a lower layer. `layers`
+ * lists their names from the bottom up. Tests are exempt.
  */
 export function upwardImports(
   files: readonly SourceFile[],
@@ -55,7 +58,10 @@ export function upwardImports(
     });
 }
 
-/** Finds array and object literals that are spread directly. A literal that is filtered, mapped or indexed first is allowed. */
+/**
+ * Finds array and object literals that are spread directly. A literal that is filtered, mapped or indexed
+ * first is allowed.
+ */
 export function spreadsOfLiterals(files: readonly SourceFile[]): string[] {
   return files.flatMap(({ path, text }) =>
     [...text.matchAll(/(?<=[\s([{])\.\.\.[[{]/g)]
@@ -74,7 +80,10 @@ function endOfBrackets(text: string, start: number): number {
   return text.length;
 }
 
-/** `optional/<name>/` may only be imported from inside `optional/`: by `parts.ts` and by other parts. Tests are exempt. */
+/**
+ * `optional/<name>/` may only be imported from inside `optional/`: by `parts.ts` and by other parts. Tests
+ * are exempt.
+ */
 export function importsOfOptionalParts(files: readonly SourceFile[]): string[] {
   return files
     .filter(({ path, isTest }) => path.startsWith('packages/') && !isTest)
@@ -92,8 +101,8 @@ const ONLY_RUNS_MEMBER =
   /^export (async )?function main\(argv[^{]*\{ (return|await) runComponent\(\w+, argv\); \} if \(import\.meta\.main\)[^;]*;$/;
 
 /**
- * Finds entry files that do more than call `runComponent`. An extra line is allowed if the comment above it explains why the line affects
- * the whole process.
+ * Finds entry files that do more than call `runComponent`. An extra line is allowed if the comment above it
+ * explains why the line affects the whole process.
  */
 export function mainsThatDoMore(files: readonly SourceFile[]): string[] {
   return files
@@ -110,8 +119,9 @@ export function mainsThatDoMore(files: readonly SourceFile[]): string[] {
 }
 
 /**
- * Finds module-level `let` variables that lack a comment explaining why the state is global. Such state needs a reason, because all
- * components in a process share it. A comment counts if it contains the word "process" or "page".
+ * Finds module-level `let` variables that lack a comment explaining why the state is global. Such state needs
+ * a reason, because all components in a process share it. A comment counts if it contains the word "process"
+ * or "page".
  */
 export function unexplainedModuleState(files: readonly SourceFile[]): string[] {
   return files

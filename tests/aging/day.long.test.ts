@@ -1,5 +1,8 @@
 // needs: machine
-/** Labs whose time passes quickly. They are light, because a leader would lose its Lease, and a restart hides age. */
+/**
+ * Labs whose time passes quickly. They are light, because a leader would lose its Lease, and a restart hides
+ * age.
+ */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -29,11 +32,14 @@ const MEMORY_GROWTH_MAX = 1.25;
 /** How much more data a process may keep than after the first hour. Two samples can differ by 0.5 MB. */
 const DATA_GROWTH_MB_MAX = 1.5;
 /**
- * A step skips the periodic writes of its five minutes, so the control plane's buffers are still filling after the
- * first hour. The largest are the trace buffer (4 MiB) and the watch history.
+ * A step skips the periodic writes of its five minutes, so the control plane's buffers are still filling
+ * after the first hour. The largest are the trace buffer (4 MiB) and the watch history.
  */
 const BUFFERS_MB = 10;
-/** etcd's log may need two more files of 8 MiB, and the kept logs of deleted pods have not reached their limit. */
+/**
+ * etcd's log may need two more files of 8 MiB, and the kept logs of deleted pods have not reached their
+ * limit.
+ */
 const DISK_GROWTH_MB_MAX = 24;
 
 /** Returns how many keys each controller has been given. */
@@ -105,7 +111,8 @@ async function measure(lab: AgingLab, processes: Map<number, string>) {
 
 // Both labs spend most of their time waiting.
 suite('aging labs', { concurrency: 2 }, () => {
-  // Steps can break connections, and a new connection has new credentials. At a steady speed, connections get old.
+  // Steps can break connections, and a new connection has new credentials. At a steady speed, connections get
+  // old.
   test(
     'a lab that runs 20 times as fast collects garbage after two hours, keeps its size, and has no rejected watch',
     options,

@@ -1,4 +1,7 @@
-/** One round of work that uses every controller, the kubelets, DNS, Ingress and the dashboard, and checks each result. */
+/**
+ * One round of work that uses every controller, the kubelets, DNS, Ingress and the dashboard, and checks each
+ * result.
+ */
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -49,7 +52,10 @@ function roundOf(lab: TestLab, name: string) {
 
 type Round = ReturnType<typeof roundOf>;
 
-/** Creates what stays in the lab for its whole life: a pod with a short-lived token and some data, and a CronJob. */
+/**
+ * Creates what stays in the lab for its whole life: a pod with a short-lived token and some data, and a
+ * CronJob.
+ */
 export async function moveIn(lab: TestLab, schedule = '0 * * * *'): Promise<void> {
   const { kubectl, create } = roundOf(lab, 'default');
   const archive = join(lab.home, 'web.tar');
@@ -209,7 +215,10 @@ async function checkNetwork({ lab, name, kubectl, expect }: Round): Promise<void
   });
 }
 
-/** Registers a node that has no kubelet, so that the controllers of nodes have work while the real nodes are left alone. */
+/**
+ * Registers a node that has no kubelet, so that the controllers of nodes have work while the real nodes are
+ * left alone.
+ */
 async function checkNewNode({ name, kubectl, create, expect, expectGone }: Round): Promise<void> {
   await create({ apiVersion: 'v1', kind: 'Node', metadata: { name }, spec: { unschedulable: true } });
   await expect(`node/${name}`, '.spec.podCIDR', /^\d/);

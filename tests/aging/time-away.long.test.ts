@@ -11,7 +11,10 @@ import { doEverydayWork, moveIn, unavailable, WAIT_MS } from './everyday-work.ts
 const options = { skip: await unavailable(), timeout: 1_200_000 };
 const SLOW = { timeoutMs: 2 * WAIT_MS };
 
-/** Starts a lab with separate processes and leader election. A lab that begins in the past ends in the real time. */
+/**
+ * Starts a lab with separate processes and leader election. A lab that begins in the past ends in the real
+ * time.
+ */
 async function startLab(t: TestContext, purpose: string, offset = 0): Promise<AgingLab> {
   const lab = new AgingLab(purpose, { offset });
   t.after(() => lab.remove());
@@ -61,7 +64,8 @@ test(
     const first = await certificate();
     assert.doesNotMatch(await printed('status'), /certificates/);
 
-    // Starting one node must not renew them, because the other members would keep theirs and nothing would warn.
+    // Starting one node must not renew them, because the other members would keep theirs and nothing would
+    // warn.
     await lab.advance(350 * DAY);
     const soon = /the lab's certificates expire on \S+: run "\S*kubelab start --name/;
     await lab.ok(['kill', 'node-2']);

@@ -249,7 +249,9 @@ suite('tutorials from the Kubernetes documentation', { skip: unavailable(), time
       sent.on('timeout', () => sent.destroy(new Error('no answer'))).on('error', reject);
       sent.end(text === undefined ? '' : `text=${text}`);
     });
-  /** Removes duplicate words. They can occur because a request that was processed but not answered is retried. */
+  /**
+   * Removes duplicate words. They can occur because a request that was processed but not answered is retried.
+   */
   const wordsOf = (page: string) => [...new Set(page.split(' '))].join(' ');
   const shows = (host: string, text: string) =>
     eventually(

@@ -150,7 +150,8 @@ function testDriver(driver: string, archive: () => string): void {
   });
 
   test('keeps its data when its container restarts', async () => {
-    // SIGQUIT stops PostgreSQL without a checkpoint. The exec may fail, because it is killed with the container.
+    // SIGQUIT stops PostgreSQL without a checkpoint. The exec may fail, because it is killed with the
+    // container.
     for (const { pod } of DATABASES) await lab.kubectl(['exec', pod, '--', 'sh', '-c', 'kill -QUIT 1']);
     for (const database of DATABASES) await assertIntact(database, 1);
   });

@@ -34,7 +34,9 @@ export const PATCHES = {
 
 const ANSWER_MS = 60_000;
 
-/** A raw HTTPS connection to an API server, so that status codes, warnings and JSON are seen exactly as sent. */
+/**
+ * A raw HTTPS connection to an API server, so that status codes, warnings and JSON are seen exactly as sent.
+ */
 export class Connection {
   readonly #server: string;
   readonly #agent: Agent;

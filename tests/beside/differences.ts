@@ -1,6 +1,9 @@
 import { type Difference, lineOf } from './facts.ts';
 
-/** Differences between a lab and Kubernetes 1.34. Each pattern is matched against `scenario: step: path | kubelab VALUE | upstream VALUE`. */
+/**
+ * Differences between a lab and Kubernetes 1.34. Each pattern is matched against
+ * `scenario: step: path | kubelab VALUE | upstream VALUE`.
+ */
 export interface Known {
   readonly line: RegExp;
   readonly reason: string;
@@ -89,7 +92,10 @@ const ON_PURPOSE: readonly Known[] = [
   },
 ];
 
-/** Differences that exist because kubelab follows Kubernetes 1.36, while the upstream cluster in the comparison runs 1.34. */
+/**
+ * Differences that exist because kubelab follows Kubernetes 1.36, while the upstream cluster in the
+ * comparison runs 1.34.
+ */
 const BY_VERSION: readonly Known[] = [
   {
     line: /pods\/.*metadata\.labels\.topology\.kubernetes\.io\/zone \| kubelab \w+ \| upstream \(absent\)/,

@@ -1,4 +1,7 @@
-/** Flattens a cluster's responses into "facts", so that two clusters can be compared. A fact is a field path and its value. */
+/**
+ * Flattens a cluster's responses into "facts", so that two clusters can be compared. A fact is a field path
+ * and its value.
+ */
 export type Facts = ReadonlyMap<string, string>;
 
 export interface Difference {
@@ -34,7 +37,8 @@ function* leaves(value: unknown, path: string): Generator<[string, string]> {
     yield [path, typeof value === 'string' ? withoutChance(value) : JSON.stringify(value)];
     return;
   }
-  // Ignore `managedFields`, because which controller wrote a field, and in how many steps, varies from run to run.
+  // Ignore `managedFields`, because which controller wrote a field, and in how many steps, varies from run to
+  // run.
   const entries = Object.entries(value).filter(
     ([key, inner]) => key !== 'managedFields' && inner !== undefined,
   );

@@ -1,4 +1,7 @@
-/** The resources that scenarios use, keyed by the path of their API group. Resources after the semicolon are cluster-scoped. */
+/**
+ * The resources that scenarios use, keyed by the path of their API group. Resources after the semicolon are
+ * cluster-scoped.
+ */
 const GROUPS: Readonly<Record<string, string>> = {
   '/api/v1':
     'pods services endpoints configmaps secrets serviceaccounts events resourcequotas limitranges replicationcontrollers ' +
@@ -24,8 +27,8 @@ const GROUPS: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns the API path for a target such as `pods`, `pods?labelSelector=a`, `pods/web` or `pods/web/status`. A full path is returned
- * unchanged.
+ * Returns the API path for a target such as `pods`, `pods?labelSelector=a`, `pods/web` or `pods/web/status`.
+ * A full path is returned unchanged.
  */
 export function pathOf(target: string, namespace: string): string {
   if (target.startsWith('/')) return target;

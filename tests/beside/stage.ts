@@ -13,7 +13,10 @@ const REACH_MS = 120_000;
 const SETTLE_MS = 20_000;
 const POLL_MS = 1000;
 
-/** Runs each step of a scenario on both clusters, in a namespace named after the scenario, and collects the differences. */
+/**
+ * Runs each step of a scenario on both clusters, in a namespace named after the scenario, and collects the
+ * differences.
+ */
 export class Stage {
   readonly namespace: string;
   readonly differences: Difference[] = [];
@@ -34,8 +37,8 @@ export class Stage {
   }
 
   /**
-   * Checks that both clusters recorded the same sorts of Events, and then deletes the namespace. Events from the kubelet are ignored,
-   * because both clusters run the same kubelet.
+   * Checks that both clusters recorded the same sorts of Events, and then deletes the namespace. Events from
+   * the kubelet are ignored, because both clusters run the same kubelet.
    */
   async close(): Promise<void> {
     await this.#settle('events', async (cluster) => {
@@ -53,7 +56,10 @@ export class Stage {
     );
   }
 
-  /** Creates an object, and compares the responses: the code, the warnings, and the object or the reasons for rejecting it. */
+  /**
+   * Creates an object, and compares the responses: the code, the warnings, and the object or the reasons for
+   * rejecting it.
+   */
   create(target: string, body: object, headers?: Call['headers']): Promise<void> {
     return this.#compareAnswers({ method: 'POST', path: target, body, headers }, true);
   }
@@ -66,7 +72,10 @@ export class Stage {
     return this.#compareAnswers({ method: 'PUT', path: target, body }, true);
   }
 
-  /** Repeats a dry run until both clusters return this code, because admission rules take effect shortly after they are written. */
+  /**
+   * Repeats a dry run until both clusters return this code, because admission rules take effect shortly after
+   * they are written.
+   */
   async untilDryRun(resource: string, body: object, code: number): Promise<void> {
     const call = { method: 'POST', path: `${resource}?dryRun=All`, body };
     await this.#both((cluster) =>
@@ -80,7 +89,8 @@ export class Stage {
   }
 
   /**
-   * Patches an object. On success, only the status code and warnings are compared, because controllers write to the object concurrently.
+   * Patches an object. On success, only the status code and warnings are compared, because controllers write
+   * to the object concurrently.
    */
   patch(target: string, body: object, type: keyof typeof PATCHES = 'strategic'): Promise<void> {
     return this.#compareAnswers(
@@ -98,7 +108,9 @@ export class Stage {
     return this.#compareAnswers({ method: 'DELETE', path: target, body: { propagationPolicy } }, false);
   }
 
-  /** Evicts the first pod that is not being deleted. If the eviction is allowed, waits until the pod is gone. */
+  /**
+   * Evicts the first pod that is not being deleted. If the eviction is allowed, waits until the pod is gone.
+   */
   async evict(pods = 'pods'): Promise<void> {
     const facts = await this.#both(async (cluster) => {
       const live = (await this.#items(cluster, pods)).filter(
@@ -139,8 +151,8 @@ export class Stage {
   }
 
   /**
-   * Waits until a field has this value on both clusters. Two extra fields are available: `count` (the number of items in a list) and `code`
-   * (the HTTP status).
+   * Waits until a field has this value on both clusters. Two extra fields are available: `count` (the number
+   * of items in a list) and `code` (the HTTP status).
    */
   async until(target: string, path: string, value: string | number | undefined): Promise<void> {
     await this.#both((cluster) =>
@@ -207,8 +219,8 @@ export class Stage {
 }
 
 /**
- * Converts a response to `Facts`, for comparing the two clusters. For a rejected request, the result includes the Status reason and the
- * field of each cause.
+ * Converts a response to `Facts`, for comparing the two clusters. For a rejected request, the result includes
+ * the Status reason and the field of each cause.
  */
 function answerFacts({ code, warnings, body }: Answer, withObject: boolean): Facts {
   if (code < 300) return factsOf({ code, warnings, object: withObject ? body : undefined });
@@ -219,7 +231,10 @@ function answerFacts({ code, warnings, body }: Answer, withObject: boolean): Fac
   return factsOf({ code, warnings, reason: body.reason, ...named });
 }
 
-/** The fields used to sort objects whose names differ only in a random suffix, so that both clusters list them in the same order. */
+/**
+ * The fields used to sort objects whose names differ only in a random suffix, so that both clusters list them
+ * in the same order.
+ */
 const TELLING =
   /revision$|\.image$|^status\.phase$|completion-index$|deletionTimestamp$|ownerReferences\.0\.name$|labels\.app$|^spec\.nodeName$/;
 

@@ -1,4 +1,7 @@
-/** Compares each object's watch events on two API servers. No controllers run, so the events depend only on the API server. */
+/**
+ * Compares each object's watch events on two API servers. No controllers run, so the events depend only on
+ * the API server.
+ */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import { startEnvtest } from '../support/envtest.ts';

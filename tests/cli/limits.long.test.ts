@@ -12,7 +12,10 @@ import { eventually } from '@kubelab/component-base/testing';
 import { type Header, pack } from 'tar-stream';
 import { execute, ROOT, TestLab } from '../support/lab.ts';
 
-/** These tests exceed each limit in docs/limits.md. They give every process a small heap and every attempt a short timeout. */
+/**
+ * These tests exceed each limit in docs/limits.md. They give every process a small heap and every attempt a
+ * short timeout.
+ */
 const CAPPED = { env: { NODE_OPTIONS: '--max-old-space-size=256' }, timeoutMs: 60_000 };
 const MIB = 2 ** 20;
 

@@ -1,6 +1,7 @@
 /**
- * Plants fake secrets in a lab, in kubeconfigs and in the home folder, and runs every command that writes a file or
- * opens a port. After each, another local user looks for them in files, in the process list and on the lab's ports.
+ * Plants fake secrets in a lab, in kubeconfigs and in the home folder, and runs every command that writes a
+ * file or opens a port. After each, another local user looks for them in files, in the process list and on
+ * the lab's ports.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -45,7 +46,9 @@ const skip =
 
 let lab: TestLab;
 let registryPort = 0;
-/** The user's home folder, in which every command runs. Like the folders around it, it is open to other users. */
+/**
+ * The user's home folder, in which every command runs. Like the folders around it, it is open to other users.
+ */
 const home = () => join(lab.home, 'user');
 const at = (path: string) => join(home(), path);
 const env = () => ({

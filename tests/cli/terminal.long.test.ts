@@ -15,8 +15,8 @@ import { findBusybox, writeTestImage } from '../support/test-image.ts';
 import { TestUser, userUnavailable } from '../support/user.ts';
 
 /**
- * This suite runs every command in a terminal against a small container lab. It runs as a non-root user and uses folder names that contain
- * spaces.
+ * This suite runs every command in a terminal against a small container lab. It runs as a non-root user and
+ * uses folder names that contain spaces.
  */
 const LAB = ownName('terminal');
 const JOINED = ownName('joined');
@@ -32,7 +32,8 @@ let user: TestUser;
 const seen = { registry: '', login: '', page: '', join: '' };
 
 /**
- * Types a command line and returns the terminal's output. In the line, `lab` is a shell function that runs `./kubelab` on this test's lab.
+ * Types a command line and returns the terminal's output. In the line, `lab` is a shell function that runs
+ * `./kubelab` on this test's lab.
  */
 async function typed(line: string, expected: RegExp, input?: string): Promise<string> {
   const lab = `lab() { verb=$1; shift; ./kubelab "$verb" --name ${LAB} "$@"; }`;
@@ -148,8 +149,8 @@ const STEPS: Readonly<Record<string, () => Promise<unknown>>> = {
   restart: () => typed('lab restart scheduler', /scheduler-1 restarted/),
   debug: () => typed('lab debug scheduler-9; test $? = 2', /did you mean scheduler-1/),
   async cut() {
-    // Cut off a member using the dashboard first, and then using the CLI. Both are tested because both write marker files for a member that
-    // is cut off.
+    // Cut off a member using the dashboard first, and then using the CLI. Both are tested because both write
+    // marker files for a member that is cut off.
     await checkControl(seen.page, 'scheduler-1');
     await typed('lab cut node-1 && lab status', /node-1.*cut off/);
   },

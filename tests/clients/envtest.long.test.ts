@@ -40,8 +40,8 @@ const assetsFor = async (...words: string[]) =>
 const plain = await assetsFor();
 
 /**
- * Starts a webhook server, and returns the configuration that envtest would write for it. The server denies every request at `/refuse`. It
- * redirects other paths, as Go's HTTP server does.
+ * Starts a webhook server, and returns the configuration that envtest would write for it. The server denies
+ * every request at `/refuse`. It redirects other paths, as Go's HTTP server does.
  */
 async function refusingWebhook(t: TestContext) {
   const { cert, key } = await servingCertificate();
@@ -130,8 +130,8 @@ suite('kubelab envtest', { concurrency: true, timeout: 240_000 }, () => {
     const token = { token: status.token };
     await assert.rejects(one.clientWith(token).list(Pod), refusedAs('Forbidden'));
     await assert.rejects(other.clientWith(token).list(Pod), refusedAs('Unauthorized'));
-    // Check two ways in which envtest must match upstream. The "view" ClusterRole grants nothing, because no aggregation controller runs.
-    // The metrics API is not served.
+    // Check two ways in which envtest must match upstream. The "view" ClusterRole grants nothing, because no
+    // aggregation controller runs. The metrics API is not served.
     await one.admin.raw('create', '/apis/rbac.authorization.k8s.io/v1/clusterrolebindings', {
       metadata: { name: 'reader' },
       roleRef: { kind: 'ClusterRole', name: 'view' },

@@ -63,7 +63,8 @@ suite('crashtest', { concurrency: true, skip: withoutKubectl }, () => {
       fault: { type: 'crash', at },
     };
     await writeFile(join(folder, 'replay.json'), JSON.stringify(file));
-    // Run kubelab from outside the checkout. Its hints must then give the path to the command, not `./kubelab`.
+    // Run kubelab from outside the checkout. Its hints must then give the path to the command, not
+    // `./kubelab`.
     const replay = [
       '-c',
       'cd "$1" && exec "$0" crashtest --replay replay.json',

@@ -71,7 +71,10 @@ const CASES = [
   ],
 ] as const;
 
-/** These faults reveal their bug only if the timing is right, which a busy machine can prevent, so their replays get a second attempt. */
+/**
+ * These faults reveal their bug only if the timing is right, which a busy machine can prevent, so their
+ * replays get a second attempt.
+ */
 const TIMING_DEPENDENT: readonly string[] = ['lag', 'old-view', 'slow-list', 'late-write'];
 
 async function replay(t: TestContext, [bug, workload, fault]: (typeof CASES)[number], ...words: string[]) {
@@ -231,7 +234,8 @@ suite('crashtest', { concurrency: 2, skip: withoutKubectl }, () => {
 
   test('a pod that is slow to become ready, with or without the injected fault, is not reported as an operator bug', async (t) => {
     const folder = await scratch(t);
-    // The probe's initial delay is longer than a whole run without faults, but shorter than the 12 s that the operator takes to restart.
+    // The probe's initial delay is longer than a whole run without faults, but shorter than the 12 s that the
+    // operator takes to restart.
     const readinessProbe = { exec: { command: ['true'] }, initialDelaySeconds: 9 };
     const overrides = { spec: { containers: [{ name: 'slow', image: 'slow', readinessProbe }] } };
     const file = {
@@ -266,7 +270,8 @@ suite('crashtest', { concurrency: 2, skip: withoutKubectl }, () => {
   });
 
   test('an operator failure that cannot be reproduced is reported as intermittent, even if the workload sleeps', async (t) => {
-    // The operator misbehaves only the fifth time that it starts. The fifth start is the restart in the first trial.
+    // The operator misbehaves only the fifth time that it starts. The fifth start is the restart in the first
+    // trial.
     const flaky =
       'echo >> "$TMPDIR/starts"; test $(wc -l < "$TMPDIR/starts") -ne 5 || kubectl create configmap once; exec "$@"';
     const workload = `--workload=${CREATE} && sleep 3 && kubectl label configmap db tier=gold`;

@@ -1,10 +1,11 @@
 /**
- * A small operator for the tests of `crashtest`. Its command-line argument selects a deliberate bug. Without an argument, the operator
- * behaves correctly.
+ * A small operator for the tests of `crashtest`. Its command-line argument selects a deliberate bug. Without
+ * an argument, the operator behaves correctly.
  *
- * The operator creates two Secrets for each ConfigMap with the label `database`. If the ConfigMap's data has a `backups` count, the
- * operator also creates that many ServiceAccounts with generated names, which represent backups. In that case it also creates a Secret that
- * represents a volume, and uses a finalizer to delete it.
+ * The operator creates two Secrets for each ConfigMap with the label `database`. If the ConfigMap's data has
+ * a `backups` count, the operator also creates that many ServiceAccounts with generated names, which
+ * represent backups. In that case it also creates a Secret that represents a volume, and uses a finalizer to
+ * delete it.
  */
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage } from 'node:http';
@@ -60,7 +61,9 @@ const list = (path: string) => api<{ items: Item[]; metadata: { resourceVersion:
 
 let hasCreated = false;
 
-/** Evicts the database again and again until the cache shows the eviction. The final state is always right. */
+/**
+ * Evicts the database again and again until the cache shows the eviction. The final state is always right.
+ */
 async function evict({ metadata, data }: Item): Promise<void> {
   const { name, uid } = metadata;
   if (data?.evicted !== undefined) return;

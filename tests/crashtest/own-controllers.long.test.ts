@@ -1,6 +1,6 @@
 /**
- * Runs crashtest with each of kubelab's workload controllers as the operator. The default budget only allows the first trial. Set
- * `CRASHTEST_BUDGET=1h` to run all trials.
+ * Runs crashtest with each of kubelab's workload controllers as the operator. The default budget only allows
+ * the first trial. Set `CRASHTEST_BUDGET=1h` to run all trials.
  */
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
@@ -35,8 +35,8 @@ const WORKLOADS = {
   DaemonSet: ['apps/v1', serving, UPDATE],
   ReplicaSet: ['apps/v1', { ...serving, replicas: 2 }, [status('readyReplicas', 2), ...SCALE_DOWN]],
   Job: ['batch/v1', job, ['wait $it --for=condition=Complete']],
-  // Setting an old `lastScheduleTime` creates a missed start. The controller runs that Job immediately, so the test need not wait for the
-  // schedule.
+  // Setting an old `lastScheduleTime` creates a missed start. The controller runs that Job immediately, so
+  // the test need not wait for the schedule.
   CronJob: [
     'batch/v1',
     { schedule: '@yearly', suspend: true, successfulJobsHistoryLimit: 0, jobTemplate: { spec: job } },

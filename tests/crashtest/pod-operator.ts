@@ -1,6 +1,7 @@
 /**
- * An operator for the tests of `crashtest --manifests`. It copies the data of the ConfigMap `db` to a Secret. It only works inside the pod
- * from install.yaml, because it ignores kubeconfigs and uses fixed ports and paths.
+ * An operator for the tests of `crashtest --manifests`. It copies the data of the ConfigMap `db` to a Secret.
+ * It only works inside the pod from install.yaml, because it ignores kubeconfigs and uses fixed ports and
+ * paths.
  */
 import assert from 'node:assert/strict';
 import { lookup } from 'node:dns/promises';
@@ -43,8 +44,8 @@ assert.equal(readFileSync('/kubelab-test.conf', 'utf8'), 'hello');
 assert.equal((await api('GET', `${account('namespace')}/pods/${POD_NAME}`)).code, 200);
 assert.equal((await api('GET', 'default/secrets')).code, 403);
 assert.throws(() => writeFileSync('/kubelab-test.conf', ''), { code: 'EROFS' });
-// Check that each container start gets a new writable layer. With the `wx` flag, the write fails if the file is left over from an earlier
-// start.
+// Check that each container start gets a new writable layer. With the `wx` flag, the write fails if the file
+// is left over from an earlier start.
 writeFileSync('/tmp/kubelab-test-ready', '', { flag: 'wx' });
 writeFileSync('/etc/kubelab-test/state', '');
 

@@ -1,4 +1,7 @@
-/** An operator for the test of `crashtest --manifests` without mounts. It takes its paths from a flag, a file and `$TMPDIR`. */
+/**
+ * An operator for the test of `crashtest --manifests` without mounts. It takes its paths from a flag, a file
+ * and `$TMPDIR`.
+ */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';

@@ -25,7 +25,10 @@ export function awaitOutput(command: string): string {
   return `until test -n "$(kubectl ${command} 2>/dev/null)"; do sleep 0.1; done`;
 }
 
-/** Creates a temporary folder. It is also used as the command's TMPDIR, so that a test can check for leftover files. */
+/**
+ * Creates a temporary folder. It is also used as the command's TMPDIR, so that a test can check for leftover
+ * files.
+ */
 export async function scratch(t: TestContext): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'ct-'));
   t.after(() => rm(folder, { recursive: true, force: true }));

@@ -1,4 +1,7 @@
-/** The webhooks of install.yaml. Like controller-runtime, the server looks for its certificate in the temporary folder. */
+/**
+ * The webhooks of install.yaml. Like controller-runtime, the server looks for its certificate in the
+ * temporary folder.
+ */
 import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import { tmpdir } from 'node:os';

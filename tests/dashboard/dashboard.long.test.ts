@@ -11,7 +11,10 @@ import { editorText } from '../support/editor.ts';
 import { TestLab } from '../support/lab.ts';
 import type { Node, Pod } from '../support/objects.ts';
 
-/** Tests the dashboard in a real browser, with hollow nodes. Tests that need containers are in `lab.smoke.test.ts`. */
+/**
+ * Tests the dashboard in a real browser, with hollow nodes. Tests that need containers are in
+ * `lab.smoke.test.ts`.
+ */
 const browserPath = findBrowser();
 const WAIT_MS = 60_000;
 const PHONE = { width: 390, height: 844 };
@@ -135,7 +138,8 @@ suite('the dashboard', {
     const annotations = { note: markup.repeat(20) };
     const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'hostile', annotations }, data };
     await lab.kubectlOk(['create', '-f', '-'], { input: JSON.stringify(map) });
-    // Create a Deployment whose pod cannot be scheduled, because the dashboard shows the full names of such pods.
+    // Create a Deployment whose pod cannot be scheduled, because the dashboard shows the full names of such
+    // pods.
     const long = `a-workload-${'with-a-long-name-'.repeat(3)}x`;
     await lab.kubectlOk(['create', 'deployment', long, '--image=web:1', '--replicas=0']);
     await lab.kubectlOk(['set', 'resources', `deployment/${long}`, '--requests=cpu=64']);

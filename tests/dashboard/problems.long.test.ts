@@ -14,7 +14,10 @@ expectWarnings(FAILING_PODS, BROKEN_OBJECTS, /"msg":"plugin\/errors: /);
 const MARKUP = '<img src=x onerror=alert(1)> `id`';
 const skip = findBrowser() === undefined ? 'no Chromium on PATH' : await lessonsUnavailable();
 
-/** Repairs the application of the lesson `troubleshooting`. Set `KUBELAB_TEST_SCREENSHOTS` to a folder to see it. */
+/**
+ * Repairs the application of the lesson `troubleshooting`. Set `KUBELAB_TEST_SCREENSHOTS` to a folder to see
+ * it.
+ */
 suite('problems and request paths in the dashboard', { skip }, () => {
   const lab = new TestLab('problems');
   lab.leavesFaults = true;

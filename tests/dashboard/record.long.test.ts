@@ -50,8 +50,8 @@ suite('a recording', { timeout: 900_000 }, () => {
     (await client.get(Deployment, { namespace: 'default', name: 'web' })).status?.readyReplicas === 4;
 
   /**
-   * Creates objects that contain secret values. The recording redacts those values, so the objects get the label `planted`, which tells the
-   * test not to compare their contents with the originals.
+   * Creates objects that contain secret values. The recording redacts those values, so the objects get the
+   * label `planted`, which tells the test not to compare their contents with the originals.
    */
   async function plantSecrets(): Promise<void> {
     const labels = { planted: 'yes' };

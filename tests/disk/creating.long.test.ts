@@ -16,7 +16,10 @@ import {
   workIn,
 } from './machine.ts';
 
-/** The calls that save the initial state. They are tested in a running lab, which is much faster than a new one. */
+/**
+ * The calls that save the initial state. They are tested in a running lab, which is much faster than a new
+ * one.
+ */
 const FIRST_SAVE = /home\/disk\/(images\/saves\/(?!first-ready\.due)|pki\/etcd\/)/;
 const ALL_BUT_FIRST_SAVE = /^(?!.*(images\/saves|pki\/etcd\/))/;
 

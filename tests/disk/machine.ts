@@ -34,7 +34,9 @@ export const UP = ['up', '--light', '--driver=hollow'];
 
 /** These are most of the calls in a new lab. The `pki` package tests them without starting a lab for each. */
 export const CERTIFICATES = /^(create|read|write|mkdir|rename) home\/disk\/(pki|members\/)/;
-/** One loop makes the same call for every member. Its first round, for etcd, and the nodes' rounds are tested. */
+/**
+ * One loop makes the same call for every member. Its first round, for etcd, and the nodes' rounds are tested.
+ */
 const OTHER_MEMBERS = /\/(apiserver|lb|controller-manager|scheduler|dashboard)-1(\.cut|\.log)? #|node-1\.cut/;
 
 export const root = realpathSync(mkdtempSync(join(tmpdir(), 'kubelab-disk-')));
@@ -57,8 +59,8 @@ const env = {
 };
 for (const path of [env.HOME, env.TMPDIR]) mkdirSync(path);
 
-// The lab has its own claims folder, so that other labs do not change its calls. To avoid their ports, reserve
-// some on the machine, and let a neighbour in the lab's folder claim all the rest.
+// The lab has its own claims folder, so that other labs do not change its calls. To avoid their ports,
+// reserve some on the machine, and let a neighbour in the lab's folder claim all the rest.
 const ownPorts = await Promise.all(Array.from({ length: 60 }, freePort));
 const allPorts = Array.from({ length: 30_000 }, (_, port) => port);
 const neighbour = { folder: root, subnet: 0, ports: allPorts.filter((port) => !ownPorts.includes(port)) };

@@ -19,7 +19,9 @@ import {
 
 const KUBECONFIG =
   'apiVersion: v1\nkind: Config\ncontexts:\n- name: production\n  context: {cluster: production}\n';
-/** The calls that do not depend on whether the lab was running, apart from one before and one after it stops. */
+/**
+ * The calls that do not depend on whether the lab was running, apart from one before and one after it stops.
+ */
 const COMMON = /^(rm|stat|scandir|readlink) home\/disk\/|^(?!rename)\w+ (claims|user)/;
 /** Node's recursive `rm` makes the same calls for every file, so its deeper levels are left out. */
 const NESTED = /^(rm|stat|scandir) home\/disk\/(pki\/(?!ca\.)|\w+\/[^/]+\/)/;

@@ -6,7 +6,8 @@ import { ROOT } from '../support/lab.ts';
 import { PLAYS } from './plays.ts';
 import { playsUnavailable, scriptOf, titleOf, Workspace } from './workspace.ts';
 
-// These tests do not reserve the machine's Docker engine. The netns driver needs Docker's binaries, but no running engine.
+// These tests do not reserve the machine's Docker engine. The netns driver needs Docker's binaries, but no
+// running engine.
 const skip = playsUnavailable() || (await engineUnavailable());
 
 suite('documentation pages that create their own labs', { skip }, () => {

@@ -1,18 +1,28 @@
-/** Lists how each shell command in the manual is tested: a long test in this folder runs it verbatim, or another test covers it. */
+/**
+ * Lists how each shell command in the manual is tested: a long test in this folder runs it verbatim, or
+ * another test covers it.
+ */
 import { definitionOf } from '../support/saved-lab.ts';
 
 /** A "play" is a sequence of commands from one page of the manual that is run as one script. */
 export interface Play {
   readonly page: string;
   /**
-   * `usual`: the shared lab with containers, which has a Deployment `web`. `own`: the commands create their own lab with that driver.
-   * `engine`: a small lab next to a Docker engine that has the image `web:1`. `none`: the commands need no lab, and run in a separate
-   * network namespace. `edited`: `edit-steps.ts` runs the commands in a copy of the checkout, with the page's code.
+   * `usual`: the shared lab with containers, which has a Deployment `web`. `own`: the commands create their
+   * own lab with that driver.
+   * `engine`: a small lab next to a Docker engine that has the image `web:1`. `none`: the commands need no
+   * lab, and run in a separate network namespace. `edited`: `edit-steps.ts` runs the commands in a copy of
+   * the checkout, with the page's code.
    */
   readonly lab: 'usual' | 'engine' | 'edited' | { readonly own: 'netns' | 'hollow' } | 'none';
-  /** Whether `up` defaults to one node, one etcd member and one API server, for doc pages that do not depend on the lab's size. */
+  /**
+   * Whether `up` defaults to one node, one etcd member and one API server, for doc pages that do not depend
+   * on the lab's size.
+   */
   readonly isSmall?: true;
-  /** The script starts at the command that matches `from`, and stops before the command that matches `until`. */
+  /**
+   * The script starts at the command that matches `from`, and stops before the command that matches `until`.
+   */
   readonly from?: RegExp;
   readonly until?: RegExp;
   /** A script that sets up the prerequisites of the documentation page. */
@@ -22,12 +32,15 @@ export interface Play {
 }
 
 /**
- * Matches commands that run until they are interrupted, such as servers. Each runs in the background, and is stopped when the next one
- * starts or the script ends.
+ * Matches commands that run until they are interrupted, such as servers. Each runs in the background, and is
+ * stopped when the next one starts or the script ends.
  */
 export const SERVERS = /^(prometheus |node packages|etcd --|\.\/kubelab etcd-lite --)/;
 
-/** Commands that need more setup than the documentation tests provide. Each is listed with the test that covers it instead. */
+/**
+ * Commands that need more setup than the documentation tests provide. Each is listed with the test that
+ * covers it instead.
+ */
 export const ELSEWHERE: readonly (readonly [command: RegExp, test: string])[] = [
   [/^npm test\b/, 'scripts/test.sh'],
   [/npm run test:long -- --(resume|failed|shard)/, 'scripts/run-tests.long.test.ts'],

@@ -17,7 +17,8 @@ export function playsUnavailable(): string | false {
 }
 
 /**
- * Shell helpers. `soon` retries a command until it succeeds, just as someone following the manual would wait for the application to start.
+ * Shell helpers. `soon` retries a command until it succeeds, just as someone following the manual would wait
+ * for the application to start.
  */
 const PRELUDE = `set -e -o pipefail
 unset NODE_TEST_CONTEXT
@@ -33,7 +34,10 @@ set -x`;
 export class Workspace {
   readonly folder = mkdtempSync(join(tmpdir(), 'kubelab-manual-'));
 
-  /** Sets up the folder with a launcher that adds `--driver` to `up`. Otherwise, `up` would pick Docker if it is running. */
+  /**
+   * Sets up the folder with a launcher that adds `--driver` to `up`. Otherwise, `up` would pick Docker if it
+   * is running.
+   */
   async prepare(driver: string, isSmall = false): Promise<void> {
     removeLabsIfKilled(join(this.folder, 'home'), this.folder);
     for (const name of ['package.json', 'packages', 'scripts', 'node_modules', '.cache'])
@@ -63,7 +67,10 @@ exec '${ROOT}/kubelab' "$@"\n`;
     return must('the commands', await execute(program, words, { env, timeoutMs: 900_000 }));
   }
 
-  /** Starts the lab, and returns a function that replaces the manual's default ports in a script with the ports that the lab uses. */
+  /**
+   * Starts the lab, and returns a function that replaces the manual's default ports in a script with the
+   * ports that the lab uses.
+   */
   async up(flags: string): Promise<(script: string) => string> {
     await this.run(`./kubelab up ${flags} 2>&1 | tee up.log`);
     const printed = await readFile(join(this.folder, 'up.log'), 'utf8');

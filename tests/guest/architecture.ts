@@ -12,7 +12,10 @@ const QEMU_RULE = '/usr/lib/binfmt.d/qemu-aarch64.conf';
 /** A CPU without pointer authentication and SVE, which are very slow to emulate. */
 export const ARM64_CPU = 'cortex-a72';
 
-/** Runs `job` with qemu-user registered, so that this machine can run arm64 programs, including in a chroot or container. */
+/**
+ * Runs `job` with qemu-user registered, so that this machine can run arm64 programs, including in a chroot or
+ * container.
+ */
 export async function withArm64Programs<T>(job: () => Promise<T>): Promise<T> {
   const name = `kubelab-guest-${process.pid}`;
   if (!existsSync(`${BINFMT}/register`)) await host('mount', '-t', 'binfmt_misc', 'binfmt_misc', BINFMT);
@@ -26,7 +29,10 @@ export async function withArm64Programs<T>(job: () => Promise<T>): Promise<T> {
   }
 }
 
-/** The mmdebstrap flags for a minimal arm64 system. It has few packages, because every installation script runs under emulation. */
+/**
+ * The mmdebstrap flags for a minimal arm64 system. It has few packages, because every installation script
+ * runs under emulation.
+ */
 export const MINIMAL_ARM64 = [
   '--architectures=arm64',
   '--skip=check/qemu',

@@ -24,8 +24,8 @@ const IMAGE = 'kubelab-guest:arm64';
 const BUILD_MS = 3_600_000;
 
 /**
- * Returns a folder with two subfolders: `checkout` has the `node_modules` that the launcher would install on arm64, and `local` has Node
- * and npm.
+ * Returns a folder with two subfolders: `checkout` has the `node_modules` that the launcher would install on
+ * arm64, and `local` has Node and npm.
  */
 export async function arm64Dependencies(): Promise<string> {
   const lock = join(ROOT, 'package-lock.json');
@@ -44,7 +44,10 @@ export async function arm64Dependencies(): Promise<string> {
   });
 }
 
-/** Creates a disk with a Docker data directory that contains the node image, because an emulated `docker load` takes 15 minutes. */
+/**
+ * Creates a disk with a Docker data directory that contains the node image, because an emulated `docker load`
+ * takes 15 minutes.
+ */
 export async function makeEngineDisk(disk: string): Promise<void> {
   const name = await imageName();
   const folder = await cached('arm64-engine', { name }, async (into) => {
@@ -63,7 +66,10 @@ export async function makeEngineDisk(disk: string): Promise<void> {
   await host('cp', '--sparse=always', join(folder, 'disk.raw'), disk);
 }
 
-/** Loads the image into `dataRoot` and tags it as `name`. It uses a temporary engine that runs no containers and has no network. */
+/**
+ * Loads the image into `dataRoot` and tags it as `name`. It uses a temporary engine that runs no containers
+ * and has no network.
+ */
 async function loadInto(dataRoot: string, archive: string, name: string): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-engine-'));
   const socket = `--host=unix://${join(folder, 'docker.sock')}`;
@@ -94,15 +100,18 @@ async function loadInto(dataRoot: string, archive: string, name: string): Promis
 /** Builds the node image for arm64 from the ordinary Dockerfile. */
 async function buildArm64Image(): Promise<void> {
   const node = join(await arm64Dependencies(), 'local/bin/node');
-  // The dashboard and the bundles are the same for every architecture, so they need not be built under emulation.
+  // The dashboard and the bundles are the same for every architecture, so they need not be built under
+  // emulation.
   assert.deepEqual(await compile(), []);
   const npmUrls = await writeMachineSettings();
   await withArm64Programs(async () => {
     const base = await cached('arm64-base', { node: process.version }, async (folder) => {
       await writeDebianBase(join(folder, 'root.tar'), folder, { architecture: 'arm64', node });
-      // Build the base image from a Dockerfile, because older container engines ignore the platform in `docker import`.
+      // Build the base image from a Dockerfile, because older container engines ignore the platform in
+      // `docker import`.
       //
-      // QEMU_CPU pins the emulated CPU model, because Node.js only uses a compile cache that was created on the same CPU model.
+      // QEMU_CPU pins the emulated CPU model, because Node.js only uses a compile cache that was created on
+      // the same CPU model.
       await writeFile(
         join(folder, 'Dockerfile'),
         `FROM scratch\nADD root.tar /\nENV QEMU_CPU=${ARM64_CPU}\n`,

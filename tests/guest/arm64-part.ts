@@ -10,8 +10,8 @@ import { step } from './steps.ts';
 import { USER } from './system-disk.ts';
 
 /**
- * Use `--light`, because each process takes minutes to start under emulation. A lab with separate processes is tested later, in the lesson
- * check.
+ * Use `--light`, because each process takes minutes to start under emulation. A lab with separate processes
+ * is tested later, in the lesson check.
  */
 const FLAGS = '--driver docker --light --nodes 2 --wait 15m';
 const DEMO = '--namespace=kubelab-demo';

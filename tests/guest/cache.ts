@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { execute, must } from '../support/lab.ts';
 
 /**
- * The cache folder, which is outside the checkout. It contains the guest VM's operating system, the emulator, and the disks and logs of the
- * last run.
+ * The cache folder, which is outside the checkout. It contains the guest VM's operating system, the emulator,
+ * and the disks and logs of the last run.
  */
 export const CACHE = join(process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache'), 'kubelab/guest');
 
 /**
- * Returns the cached folder for this recipe. If it does not exist, this function removes the older folders of the same `kind` and builds
- * it.
+ * Returns the cached folder for this recipe. If it does not exist, this function removes the older folders of
+ * the same `kind` and builds it.
  */
 export async function cached(
   kind: string,
@@ -27,7 +27,8 @@ export async function cached(
   if (existsSync(folder)) return folder;
   await mkdir(CACHE, { recursive: true });
   for (const older of await readdir(CACHE)) {
-    // Use `--one-file-system`, because an interrupted mmdebstrap may have left /dev and /proc mounted in the folder.
+    // Use `--one-file-system`, because an interrupted mmdebstrap may have left /dev and /proc mounted in the
+    // folder.
     if (older.startsWith(`${kind}-`)) await host('rm', '-rf', '--one-file-system', join(CACHE, older));
   }
   await mkdir(`${folder}.unfinished`);
@@ -41,7 +42,10 @@ export interface DebianRecipe {
   readonly packages: readonly string[];
 }
 
-/** Installs Debian packages into a folder, using this machine's apt mirror, or the default Debian mirror if there is none. */
+/**
+ * Installs Debian packages into a folder, using this machine's apt mirror, or the default Debian mirror if
+ * there is none.
+ */
 export async function installDebian(
   { suite, packages }: DebianRecipe,
   tree: string,

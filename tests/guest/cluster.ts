@@ -14,7 +14,10 @@ export const soon = <T>(what: string, check: () => Promise<T>, timeoutMs = PATIE
 export const isTrue = (type: string, { status }: Node | Pod) =>
   status.conditions?.some((condition) => condition.type === type && condition.status === 'True') === true;
 
-/** The API of a lab in the guest. It is queried with the host's kubectl, which starts much faster than an emulated one. */
+/**
+ * The API of a lab in the guest. It is queried with the host's kubectl, which starts much faster than an
+ * emulated one.
+ */
 export class Cluster {
   readonly #guest: Guest;
   readonly #kubeconfig: string;
@@ -33,8 +36,8 @@ export class Cluster {
 
   async kubectl(words: readonly string[], input = ''): Promise<string> {
     const env = { KUBECONFIG: this.#kubeconfig, KUBECACHEDIR: join(this.#guest.folder, 'kube-cache') };
-    // Retry after a TLS handshake timeout, which kubectl reports after ten seconds of host time. This is safe, because no request has been
-    // sent yet.
+    // Retry after a TLS handshake timeout, which kubectl reports after ten seconds of host time. This is
+    // safe, because no request has been sent yet.
     const outcome = await soon('the API is reached', async () => {
       const tried = await execute('kubectl', words, { env, input, timeoutMs: PATIENCE_MS });
       return tried.code !== 0 && tried.stderr.includes('TLS handshake timeout') ? undefined : tried;
@@ -57,7 +60,9 @@ export class Cluster {
     return this.kubectl(['exec', pod.metadata.name, '--', 'sh', '-c', line]);
   }
 
-  /** Waits until exactly `count` of the selected pods are Ready, ignoring terminating pods, and returns them. */
+  /**
+   * Waits until exactly `count` of the selected pods are Ready, ignoring terminating pods, and returns them.
+   */
   readyPods(count: number, ...selection: readonly string[]): Promise<Pod[]> {
     return soon(`${count} pods of ${selection.join(' ')} are Ready`, async () => {
       const pods = await this.list<Pod>('pods', ...selection);

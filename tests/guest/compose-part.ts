@@ -10,8 +10,8 @@ import { step } from './steps.ts';
 import { USER } from './system-disk.ts';
 
 /**
- * Longer timeouts for the emulated guest. With the settings in docker-compose.yml, a component counts as dead after three seconds, and
- * emulated components often stall for that long.
+ * Longer timeouts for the emulated guest. With the settings in docker-compose.yml, a component counts as dead
+ * after three seconds, and emulated components often stall for that long.
  */
 const PATIENT: Readonly<Record<string, string>> = {
   '--heartbeat-interval': '1000',
@@ -58,7 +58,10 @@ export function composePart(guest: Guest): void {
     down: 'docker compose down --volumes',
   };
 
-  /** Sends requests to the demo's frontend until a response includes data from the counter backend. Returns that data. */
+  /**
+   * Sends requests to the demo's frontend until a response includes data from the counter backend. Returns
+   * that data.
+   */
   const visit = () =>
     soon('the demo counts a visit', async () => {
       const text = await guest.ok(

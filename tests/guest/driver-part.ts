@@ -11,8 +11,8 @@ import {
 import { step } from './steps.ts';
 
 /**
- * The smallest lab in which a pod can move to another node. It uses upstream's longer timeouts, which even a slow emulated machine can
- * meet.
+ * The smallest lab in which a pod can move to another node. It uses upstream's longer timeouts, which even a
+ * slow emulated machine can meet.
  */
 const SIZE = '--nodes 2 --node-memory 2Gi --etcd 1 --apiservers 1 --timings kubernetes --wait 15m';
 

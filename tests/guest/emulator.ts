@@ -4,8 +4,8 @@ import { cached, installDebian } from './cache.ts';
 import type { System } from './system-disk.ts';
 
 /**
- * The Debian release that QEMU is taken from on every host, because Debian 12's QEMU is much slower. QEMU and its libraries are unpacked,
- * not installed.
+ * The Debian release that QEMU is taken from on every host, because Debian 12's QEMU is much slower. QEMU and
+ * its libraries are unpacked, not installed.
  */
 const SUITE = 'trixie';
 
@@ -20,7 +20,8 @@ export const MACHINES = {
     cacheName: 'qemu',
     package: 'qemu-system-x86',
     program: 'qemu-system-x86_64',
-    // Westmere has the instructions that Node.js needs, but not the wide vector instructions, which are slow to emulate.
+    // Westmere has the instructions that Node.js needs, but not the wide vector instructions, which are slow
+    // to emulate.
     hardware: ['-cpu', 'Westmere'],
     kernelWords: 'console=ttyS0',
     disks: DISKS,
@@ -49,8 +50,8 @@ const IDLE_UNITS = [
 ];
 
 /**
- * Returns the QEMU command that runs the guest with software emulation and no external network. Run it in the folder that contains the
- * disks.
+ * Returns the QEMU command that runs the guest with software emulation and no external network. Run it in the
+ * folder that contains the disks.
  */
 export async function emulatorCommand(
   { architecture, kernel, initrd }: System,
@@ -70,12 +71,13 @@ export async function emulatorCommand(
   const loader = [join(libraries, 'ld-linux-x86-64.so.2'), '--library-path', libraries];
   const firmware = ['-L', join(tree, 'usr/share/qemu'), '-L', join(tree, 'usr/share/seabios')];
   const hardware = ['-accel', 'tcg', ...machine.hardware, '-m', '8G'];
-  // Advance the guest's clock by one nanosecond per instruction, so that timeouts in the guest do not depend on the host's speed or load.
+  // Advance the guest's clock by one nanosecond per instruction, so that timeouts in the guest do not depend
+  // on the host's speed or load.
   const clock = ['-icount', 'shift=0'];
   const devices = ['-nodefaults', '-display', 'none', '-serial', 'stdio', '-device', 'virtio-rng-pci'];
   const boot = ['-kernel', kernel, '-initrd', initrd, '-append', kernelWords.join(' ')];
-  // Use `cache=unsafe`, so that QEMU does not wait for the host's disk. Killing QEMU loses no writes, because they stay in the host's page
-  // cache.
+  // Use `cache=unsafe`, so that QEMU does not wait for the host's disk. Killing QEMU loses no writes, because
+  // they stay in the host's page cache.
   const disks = machine.disks.flatMap((disk) => ['-drive', `file=${disk},format=raw,if=virtio,cache=unsafe`]);
   const network = ['-nic', `user,model=virtio-net-pci,restrict=on,hostfwd=tcp:127.0.0.1:${sshPort}-:22`];
   const qemu = join(tree, 'usr/bin', machine.program);

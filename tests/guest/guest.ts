@@ -19,9 +19,15 @@ export type Login = 'root' | typeof USER.name;
 /** Emulation is about twenty times slower than the host, so the timeout is long. */
 export const PATIENCE_MS = 20 * 60_000;
 
-/** A virtual machine that starts from a fresh copy of the system. It is reachable only by ssh on a loopback port. */
+/**
+ * A virtual machine that starts from a fresh copy of the system. It is reachable only by ssh on a loopback
+ * port.
+ */
 export class Guest {
-  /** The folder with the VM's disks and logs. To open a shell in the VM, run `ssh -F ssh-config root` in this folder. */
+  /**
+   * The folder with the VM's disks and logs. To open a shell in the VM, run `ssh -F ssh-config root` in this
+   * folder.
+   */
   readonly folder: string;
   readonly #architecture: Architecture;
   readonly #images: HomeImages;
@@ -50,8 +56,8 @@ export class Guest {
   }
 
   /**
-   * Loads the node image into the engine from an archive, as a user would on an offline machine. Also tags it with the name
-   * that the Compose file uses.
+   * Loads the node image into the engine from an archive, as a user would on an offline machine. Also tags it
+   * with the name that the Compose file uses.
    */
   async loadImage(): Promise<void> {
     if (this.#isImageLoaded) return;
@@ -106,7 +112,10 @@ export class Guest {
     return must(line, await this.run(login, line, options));
   }
 
-  /** Forwards a loopback port of the host to a port of the guest until the guest stops, and returns the host's port. */
+  /**
+   * Forwards a loopback port of the host to a port of the guest until the guest stops, and returns the host's
+   * port.
+   */
   async forward(guestPort: number): Promise<number> {
     const port = await freePort();
     const way = `127.0.0.1:${port}:127.0.0.1:${guestPort}`;
@@ -126,7 +135,10 @@ export class Guest {
   }
 }
 
-/** Generates an ssh config with one `Host` entry per user. Each user's commands share one connection, because logging in takes seconds. */
+/**
+ * Generates an ssh config with one `Host` entry per user. Each user's commands share one connection, because
+ * logging in takes seconds.
+ */
 function sshConfig(folder: string, key: string, port: number): string {
   return `Host root
   User root

@@ -39,8 +39,8 @@ export const NODE_PREFIX = `${HOME}/local`;
 const LEFT_OUT = new Set(['.git', '.env', 'lab', 'labs', 'dist']);
 
 /**
- * Creates the disk for the user's home directory. The guest has no network and a slow CPU, so everything is prepared on the host: the
- * checkout's dependencies, the bundles, the dashboard and the node image.
+ * Creates the disk for the user's home directory. The guest has no network and a slow CPU, so everything is
+ * prepared on the host: the checkout's dependencies, the bundles, the dashboard and the node image.
  */
 export async function makeHomeDisk(
   disk: string,
@@ -57,7 +57,8 @@ export async function makeHomeDisk(
   await (architecture === 'arm64' ? addArm64Files(at) : addNativeFiles(at));
   const owner = `${USER.id}:${USER.id}`;
   await host('chown', '--recursive', '--no-dereference', owner, tree);
-  // Write a marker file so that `kubelab` uses the bundles from its first command on. Running from the sources would take minutes.
+  // Write a marker file so that `kubelab` uses the bundles from its first command on. Running from the
+  // sources would take minutes.
   if (architecture === 'arm64')
     await writeFile(at(`${CHECKOUT}/.cache/members/current/checked`), `${CHECKOUT}\n`);
   await makeDisk(tree, disk, `root_owner=${owner}`);
@@ -80,7 +81,10 @@ async function addNativeFiles(at: Place): Promise<void> {
     await writeTestImage(at(path), busybox, { name, fillBytes: 16 });
 }
 
-/** Only the bundles are copied from the checkout's cache, because the other programs in it are built for the host's architecture. */
+/**
+ * Only the bundles are copied from the checkout's cache, because the other programs in it are built for the
+ * host's architecture.
+ */
 async function addArm64Files(at: Place): Promise<void> {
   const dependencies = await arm64Dependencies();
   await copyCheckout(at, 'node_modules', '.cache');

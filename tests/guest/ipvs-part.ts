@@ -13,8 +13,8 @@ const SERVICE_IP6 = 'fd00:10:96::80';
 const NODE_PORT = 30_080;
 
 /**
- * Builds a pod for the given node that runs a web server on IPv4 and IPv6. The server responds with the pod's name and the client's
- * address.
+ * Builds a pod for the given node that runs a web server on IPv4 and IPv6. The server responds with the pod's
+ * name and the client's address.
  */
 function pod(name: string, nodeName: string): object {
   const command = ['httpd', '-f', '-p', '8080', '-h', '/www'];
@@ -45,8 +45,8 @@ const POLICY = {
 };
 
 /**
- * Returns a shell command that makes four requests. Each output line contains the responding pod's name and the client's address, or
- * `nobody` if the request failed.
+ * Returns a shell command that makes four requests. Each output line contains the responding pod's name and
+ * the client's address, or `nobody` if the request failed.
  */
 const fourTimes = (get: string, host: string) =>
   `for i in 1 2 3 4; do timeout 5 ${get} "http://${host}/cgi-bin/who" 2>/dev/null || echo nobody; done`;

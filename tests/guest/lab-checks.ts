@@ -6,7 +6,10 @@ import { ARCHIVES } from './home-disk.ts';
 import { step } from './steps.ts';
 import { DISK_IMAGE, DISK_USER, greedyPod, KEEPER, LATE, WEB, WEB_HOST } from './workloads.ts';
 
-/** The settings and commands that differ between the ways of running a lab. The commands run in the guest's shell. */
+/**
+ * The settings and commands that differ between the ways of running a lab. The commands run in the guest's
+ * shell.
+ */
 export interface GuestLab {
   readonly guest: Guest;
   readonly cluster: Cluster;
@@ -34,7 +37,10 @@ async function connect({ guest, cluster, login, printKubeconfig, nodes }: GuestL
   await cluster.readyNodes(nodes);
 }
 
-/** Checks that the web server is reachable from a pod by its Service name, and from the guest through its Ingress. */
+/**
+ * Checks that the web server is reachable from a pod by its Service name, and from the guest through its
+ * Ingress.
+ */
 export async function webAnswers(lab: GuestLab): Promise<void> {
   const isWeb = async (answer: string) => answer.startsWith(`${(await onlyPod(lab, 'web')).metadata.name} `);
   await soon('the Service answers', async () =>
@@ -76,7 +82,9 @@ export function checkOomKill({ cluster }: GuestLab): void {
   );
 }
 
-/** Expanding a mounted file system needs `CAP_SYS_RESOURCE`, which many sandboxes lack, so it is tested here. */
+/**
+ * Expanding a mounted file system needs `CAP_SYS_RESOURCE`, which many sandboxes lack, so it is tested here.
+ */
 export function checkExpansion(lab: GuestLab): void {
   const { guest, cluster, login } = lab;
   const resize = (size: string) =>
@@ -137,8 +145,8 @@ export function checkPods(lab: GuestLab): void {
 }
 
 /**
- * Tests that the lab survives a firewall and a power failure. The firewall stays enabled, so the restart also tests starting a lab behind
- * it.
+ * Tests that the lab survives a firewall and a power failure. The firewall stays enabled, so the restart also
+ * tests starting a lab behind it.
  */
 export function checkFirewallAndPlug(lab: GuestLab): void {
   const { guest, cluster, login } = lab;
@@ -149,7 +157,8 @@ export function checkFirewallAndPlug(lab: GuestLab): void {
   });
 
   step('after a power failure, the lab starts with its objects, files and images', async () => {
-    // Flush the guest's earlier writes to disk. Later writes survive the power failure only if the lab syncs them itself.
+    // Flush the guest's earlier writes to disk. Later writes survive the power failure only if the lab syncs
+    // them itself.
     await guest.ok('root', 'sync');
     const keeper = await onlyPod(lab, 'keeper');
     await cluster.exec(keeper, 'echo kept | dd of=/data/file conv=fsync');

@@ -13,7 +13,10 @@ import { steps } from './steps.ts';
 import { USER } from './system-disk.ts';
 import { systemdPart } from './systemd-part.ts';
 
-/** The test suites share one guest, because booting takes minutes. The last two suites remove the user from the `docker` group. */
+/**
+ * The test suites share one guest, because booting takes minutes. The last two suites remove the user from
+ * the `docker` group.
+ */
 const PARTS: Readonly<Record<string, (guest: Guest) => void>> = {
   docker: (guest) => driverPart(guest, 'docker', USER.name),
   commands: commandsPart,
@@ -28,7 +31,9 @@ const PARTS: Readonly<Record<string, (guest: Guest) => void>> = {
   'rootless-docker': (guest) => otherEnginePart(guest, 'rootless-docker'),
 };
 
-/** The arm64 tests need their own virtual machine. They only run if `KUBELAB_GUEST_PARTS` includes this name. */
+/**
+ * The arm64 tests need their own virtual machine. They only run if `KUBELAB_GUEST_PARTS` includes this name.
+ */
 const ARM64 = 'arm64';
 
 const named = process.env.KUBELAB_GUEST_PARTS?.split(' ').filter(Boolean) ?? [];

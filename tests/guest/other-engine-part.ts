@@ -8,8 +8,8 @@ import { USER } from './system-disk.ts';
 import { KEEPER, WEB } from './workloads.ts';
 
 /**
- * The user account and the start and stop commands for each engine. kubelab has to find the engine's socket without DOCKER_HOST or a Docker
- * context.
+ * The user account and the start and stop commands for each engine. kubelab has to find the engine's socket
+ * without DOCKER_HOST or a Docker context.
  */
 const ENGINES = {
   podman: {
@@ -40,7 +40,10 @@ const ENGINES = {
 
 const SIZE = '--light --nodes 2 --node-memory 2Gi --timings light --wait 15m';
 
-/** A `docker` command that creates outdated containers like those of 0.5.0, which had no volumes for a node's folders. */
+/**
+ * A `docker` command that creates outdated containers like those of 0.5.0, which had no volumes for a node's
+ * folders.
+ */
 const OLD_DOCKER = `#!/bin/sh
 for word; do
   shift
@@ -57,7 +60,8 @@ exec /usr/bin/docker "$@"
 const NODE_FILES = '/var/lib/shop/db /root/db /home/ada/db /data/db /opt/db';
 
 /**
- * Tests a lab on an engine other than rootful Docker. With a rootless engine, the user has no sudo rights and is not in the `docker` group.
+ * Tests a lab on an engine other than rootful Docker. With a rootless engine, the user has no sudo rights and
+ * is not in the `docker` group.
  */
 export function otherEnginePart(guest: Guest, name: keyof typeof ENGINES): void {
   const { login, start, stop, socket } = ENGINES[name];

@@ -7,8 +7,8 @@ import { cached, type DebianRecipe, host, installDebian } from './cache.ts';
 export const USER = { name: 'dev', id: 1000 } as const;
 
 /**
- * A Debian 13 system that is set up like a desktop. It has systemd with cgroup v2, systemd-resolved, AppArmor and swap. A firewall is
- * installed but disabled.
+ * A Debian 13 system that is set up like a desktop. It has systemd with cgroup v2, systemd-resolved, AppArmor
+ * and swap. A firewall is installed but disabled.
  */
 const RECIPE = {
   suite: 'trixie',
@@ -29,8 +29,8 @@ const RECIPE = {
     'docker-buildx',
     'docker-compose',
     'podman',
-    // These packages provide podman's default runtime, container DNS and rootless networking. They are listed explicitly because they are
-    // only recommended dependencies of podman.
+    // These packages provide podman's default runtime, container DNS and rootless networking. They are listed
+    // explicitly because they are only recommended dependencies of podman.
     'crun',
     'aardvark-dns',
     'passt',
@@ -69,7 +69,10 @@ const RECIPE = {
   ],
 } as const;
 
-/** An arm64 system that resembles Docker Desktop's virtual machine on a Mac. It has cgroup v2, Docker and little else. */
+/**
+ * An arm64 system that resembles Docker Desktop's virtual machine on a Mac. It has cgroup v2, Docker and
+ * little else.
+ */
 const ARM64_RECIPE = {
   suite: RECIPE.suite,
   packages: [

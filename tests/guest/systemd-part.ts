@@ -8,8 +8,8 @@ import { step } from './steps.ts';
 import { USER } from './system-disk.ts';
 
 /**
- * A command that prints some of the guest's system settings and its failed units. The systemd in a node container would change these if it
- * treated the guest as its own machine.
+ * A command that prints some of the guest's system settings and its failed units. The systemd in a node
+ * container would change these if it treated the guest as its own machine.
  */
 const HOST_STATE =
   'sysctl fs.file-max fs.nr_open kernel.pid_max kernel.core_pattern; systemctl --failed --plain --no-legend';

@@ -1,6 +1,9 @@
 import { ARCHIVES } from './home-disk.ts';
 
-/** The objects that the guest's labs run. There are few of them, because each container takes many seconds to start. */
+/**
+ * The objects that the guest's labs run. There are few of them, because each container takes many seconds to
+ * start.
+ */
 
 export const WEB_LIMITS = { cpu: '500m', memory: '64Mi' } as const;
 export const WEB_HOST = 'web.localhost';
@@ -27,8 +30,8 @@ function runOnce(name: string, more: object): object {
 }
 
 /**
- * A single-replica web server behind a Service and an Ingress. Its pod prefers `node-2`, and is evicted from a dead node without the usual
- * five-minute delay.
+ * A single-replica web server behind a Service and an Ingress. Its pod prefers `node-2`, and is evicted from
+ * a dead node without the usual five-minute delay.
  */
 export const WEB = [
   deployment('web', 1, {
@@ -66,8 +69,8 @@ export const WEB = [
 ];
 
 /**
- * A pod on the first node that mounts a PersistentVolumeClaim at `/data`. The pod has no resource requests, so it is the first to be
- * evicted.
+ * A pod on the first node that mounts a PersistentVolumeClaim at `/data`. The pod has no resource requests,
+ * so it is the first to be evicted.
  */
 export const KEEPER = [
   {
@@ -90,7 +93,8 @@ export const KEEPER = [
 
 /**
  * Returns a pod in which a child process allocates three times the memory limit after a delay. That would fit
- * into the guest's swap space if the pod could swap. If only the child is killed, the shell exits with code 0.
+ * into the guest's swap space if the pod could swap. If only the child is killed, the shell exits with
+ * code 0.
  */
 export function greedyPod(name: string, delaySeconds: number): object {
   return runOnce(name, {

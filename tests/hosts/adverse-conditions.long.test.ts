@@ -1,5 +1,8 @@
 // needs: engine
-/** Labs on a host with a strict umask, a full disk, too little CPU time, or a user who deletes the lab's folder. */
+/**
+ * Labs on a host with a strict umask, a full disk, too little CPU time, or a user who deletes the lab's
+ * folder.
+ */
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { appendFile, rm, stat, writeFile } from 'node:fs/promises';

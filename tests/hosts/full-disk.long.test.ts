@@ -26,7 +26,10 @@ suite('a pod fills the disk', { skip, timeout: 1_200_000 }, () => {
   const createConfigMap = (bytes: number) =>
     create({ kind: 'ConfigMap', metadata: { generateName: 'a-' }, data: { text: 'x'.repeat(bytes) } });
 
-  /** Starts a pod that writes to `path`, and waits until etcd rejects writes. The volume is mounted at `/data`. */
+  /**
+   * Starts a pod that writes to `path`, and waits until etcd rejects writes. The volume is mounted at
+   * `/data`.
+   */
   async function fill(name: string, volume: object, path = '/data/file'): Promise<void> {
     const script = `exec 3>>${path}; while true; do cat /dev/zero >&3 2>/dev/null; sleep 0.1; done`;
     const volumeMounts = [{ name: 'data', mountPath: '/data' }];

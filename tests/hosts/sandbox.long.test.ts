@@ -1,4 +1,7 @@
-/** Tests labs in restricted sandboxes. `tests/support/sandbox.sh` sets up each restriction in private namespaces. */
+/**
+ * Tests labs in restricted sandboxes. `tests/support/sandbox.sh` sets up each restriction in private
+ * namespaces.
+ */
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,7 +28,8 @@ let labCount = 0;
 
 /** Returns a function that reads one section of the output of `sandbox-lab.sh`. */
 async function inSandbox(t: TestContext, conditions: string, command: 'up' | 'kind') {
-  // Prefer /var/tmp, because /tmp is often a separate file system, which an overlay of the root would not include.
+  // Prefer /var/tmp, because /tmp is often a separate file system, which an overlay of the root would not
+  // include.
   const folder = mkdtempSync(join(existsSync('/var/tmp') ? '/var/tmp' : tmpdir(), 'kubelab-test-'));
   t.after(() => rmSync(folder, { recursive: true }));
   await writeTestImage(join(folder, 'web.tar'), String(busybox));
@@ -53,8 +57,8 @@ const ALL = `threaded-cgroup read-only-cgroups ${NETWORK} user-namespace overlay
 const ALL_ROWS = ['cgroups', 'userns', 'overlay', 'modules', 'netfilter'];
 
 /**
- * Each case lists the sandbox conditions, the command, the `doctor` rows that show a warning, and the expected startup messages. Conditions
- * that affect different rows are tested together in one lab.
+ * Each case lists the sandbox conditions, the command, the `doctor` rows that show a warning, and the
+ * expected startup messages. Conditions that affect different rows are tested together in one lab.
  */
 const REAL: readonly (readonly [string, 'up' | 'kind', readonly string[], readonly RegExp[]])[] = [
   ['no-memory-v1', 'up', ['cgroups'], [/memory limits are not enforced.*memory cgroup controller/]],

@@ -12,7 +12,9 @@ import { folderForLogs } from '../support/kept-logs.ts';
 import { execute, installedKubectls, must, ownName, ROOT } from '../support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
 
-/** Tests Compose labs that use the override files for IPv6 or a smaller MTU on top of `docker-compose.yml`. */
+/**
+ * Tests Compose labs that use the override files for IPv6 or a smaller MTU on top of `docker-compose.yml`.
+ */
 const kubectlPath = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
 const busybox = findBusybox();
 const [program = '', ...words] = process.env.COMPOSE?.split(' ') ?? ['docker-compose'];
@@ -33,8 +35,8 @@ const CASES = [
 
 let isBuilt = false;
 /**
- * Builds the image, unless an earlier test in this file built it and the current engine has it. Each test starts a new engine, and the
- * engines share images only if `KUBELAB_TEST_IMAGES` is set.
+ * Builds the image, unless an earlier test in this file built it and the current engine has it. Each test
+ * starts a new engine, and the engines share images only if `KUBELAB_TEST_IMAGES` is set.
  */
 async function buildImage(env: Record<string, string>): Promise<void> {
   if (isBuilt && (await execute('docker', ['image', 'inspect', composeImage()])).code === 0) return;

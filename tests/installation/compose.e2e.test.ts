@@ -37,7 +37,10 @@ import { prerequisite, test } from '../support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
 import { checkDescriptions } from './descriptions.ts';
 
-/** Runs `docker compose up` in a fresh clone with Windows line endings. Compose builds the image there with BuildKit. */
+/**
+ * Runs `docker compose up` in a fresh clone with Windows line endings. Compose builds the image there with
+ * BuildKit.
+ */
 const PROJECT = ownName('kubelabtest');
 /** The etcd ports in the Compose file, which are fixed. */
 const STORE_PORTS = [12_379, 12_380, 12_381];
@@ -96,8 +99,8 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
     return run(command, [...args, '-p', PROJECT, '-f', join(folder, 'docker-compose.yml'), ...words]);
   };
   /**
-   * Runs `kubelab` in the Compose project's folder, with a KUBELAB_HOME that contains no lab. The environment variables that the test
-   * passes to Compose are not set.
+   * Runs `kubelab` in the Compose project's folder, with a KUBELAB_HOME that contains no lab. The environment
+   * variables that the test passes to Compose are not set.
    */
   const tryKubelab = (...words: string[]) =>
     execute(
@@ -216,7 +219,10 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
       });
       asked.on('timeout', () => asked.destroy()).on('error', () => done(undefined));
     });
-  /** Waits until the Service's pods answer at its load balancer address, at its node port on localhost, and through the Ingress. */
+  /**
+   * Waits until the Service's pods answer at its load balancer address, at its node port on localhost, and
+   * through the Ingress.
+   */
   const waysInAnswer = async (when: string) => {
     const ingress = [`127.0.0.1:${webPort}`, 'shop.kubelab.localhost'] as const;
     for (const [address, host] of [[balancerIp], [`localhost:${nodePort}`], ingress] as const)

@@ -21,8 +21,8 @@ import { findBusybox } from '../support/test-image.ts';
 import { checkDescriptions } from './descriptions.ts';
 
 /**
- * Tests that the node image can be built, and that images can be pulled, in a corporate network. Building the node image in a fresh clone
- * is tested in `compose.e2e.test.ts`.
+ * Tests that the node image can be built, and that images can be pulled, in a corporate network. Building the
+ * node image in a fresh clone is tested in `compose.e2e.test.ts`.
  */
 const busybox = findBusybox();
 const skip = busybox === undefined ? 'no static busybox is installed' : await reserveEngine();

@@ -21,7 +21,8 @@ for (const [node, npm] of VERSIONS)
     const clone = join(lab.home, 'My Projects', 'kube lab');
     await writeFreshClone(clone);
     const programs = await installNodeAndNpm(join(lab.home, 'programs'), node, npm);
-    // Unset the environment variables that npm sets for the test run, because a user's shell would not have them.
+    // Unset the environment variables that npm sets for the test run, because a user's shell would not have
+    // them.
     const unset = Object.keys(process.env)
       .filter((name) => /^(npm_(?!config_(registry|cache)$)|NODE$|NODE_COMPILE_CACHE$)/.test(name))
       .flatMap((name) => ['-u', name]);

@@ -1,5 +1,8 @@
 // needs: engine
-/** Installs the package with pnpm and Yarn, and runs a container in a lab whose image is built from that project. */
+/**
+ * Installs the package with pnpm and Yarn, and runs a container in a lab whose image is built from that
+ * project.
+ */
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -20,7 +20,10 @@ import { commitMissing, extractCommit, type Format, RELEASES } from './check-out
 const MAIN = 'packages/cli/src/main.ts';
 const SLOW = { timeoutMs: 600_000 };
 
-/** Runs in a release's `packages/learn/src`. It passes every step of the course, and prints the number of steps in each lesson. */
+/**
+ * Runs in a release's `packages/learn/src`. It passes every step of the course, and prints the number of
+ * steps in each lesson.
+ */
 const PASS_COURSE = `
 import { withStep } from './core/progress.ts';
 import { lessonFolders, readLesson } from './lesson.ts';
@@ -33,7 +36,10 @@ for (const { id, pages } of lessonFolders().map((folder) => readLesson(folder)))
   }
 console.log(JSON.stringify(counts));`;
 
-/** Extracts a commit into `folder/checkout`. It uses today's dependencies and build tools, unless it needs a package that is missing. */
+/**
+ * Extracts a commit into `folder/checkout`. It uses today's dependencies and build tools, unless it needs a
+ * package that is missing.
+ */
 async function checkOut(commit: string, folder: string): Promise<string> {
   const checkout = join(folder, 'checkout');
   const shell = async (script: string) =>
@@ -59,7 +65,10 @@ async function wordIn(lab: TestLab): Promise<string> {
   return lab.kubectlOk(['get', 'configmap/state', '-o=jsonpath={.data.word}']);
 }
 
-/** Checks that the lab's controllers, scheduler and node work, by scaling the Deployment that the release created. */
+/**
+ * Checks that the lab's controllers, scheduler and node work, by scaling the Deployment that the release
+ * created.
+ */
 async function scale(lab: TestLab, replicas: number): Promise<void> {
   await lab.kubectlOk(['scale', 'deployment/x', `--replicas=${replicas}`]);
   await lab.kubectlOk([
@@ -83,7 +92,9 @@ async function assertMigrated(lab: TestLab): Promise<void> {
   }
 }
 
-/** Declares the tests for one of `RELEASES`. `nodeFor` returns the Node.js that runs that release's checkout. */
+/**
+ * Declares the tests for one of `RELEASES`. `nodeFor` returns the Node.js that runs that release's checkout.
+ */
 export async function testStoredData(
   commit: string,
   nodeFor = (_checkout: string) => Promise.resolve(process.execPath),
@@ -137,7 +148,8 @@ export async function testStoredData(
       if (formats.includes('save')) await released('save', 'old');
       if (formats.includes('recording')) await released('record', fileOf('old.html'));
       if (formats.includes('backup')) await released('backup', fileOf('old.tar.gz'));
-      // The first release does not claim its API port, so another test's lab could take it while this one is stopped.
+      // The first release does not claim its API port, so another test's lab could take it while this one is
+      // stopped.
       if (commit === '944ecd7') {
         const server = await lab.kubectlOk(['config', 'view', '-o=jsonpath={.clusters[0].cluster.server}']);
         await writeClaim({ folder: lab.folder, ports: [Number(new URL(server).port)], subnet: 0 });

@@ -11,8 +11,8 @@ import { execute, must, ownName, ROOT, TestLab } from '../support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
 
 /**
- * Tests that container labs created by this released version keep working with the current image. The released version's image contains the
- * Docker package from Debian 12.
+ * Tests that container labs created by this released version keep working with the current image. The
+ * released version's image contains the Docker package from Debian 12.
  */
 const RELEASED = 'f39ed481';
 const BUILD_MS = 900_000;
@@ -67,8 +67,8 @@ const uidOfClaim = (kubectl: Kubectl) =>
   kubectl(['get', 'pvc', 'data-keeper-0', '-o=jsonpath={.metadata.uid}']);
 
 /**
- * Creates an object, a claim, and a file in the claim's volume. Returns a function that checks that all three still exist and that the node
- * runs the current Docker.
+ * Creates an object, a claim, and a file in the claim's volume. Returns a function that checks that all three
+ * still exist and that the node runs the current Docker.
  */
 async function fill(kubectl: Kubectl): Promise<() => Promise<void>> {
   await eventually(
@@ -102,9 +102,9 @@ suite(`a lab created by ${RELEASED}`, { skip: await unavailable(), timeout: 3_00
   const pins: string[] = [];
 
   /**
-   * Protects the base images from deletion by creating a stopped container for each, because the engine keeps images that are in use.
-   * Otherwise each version's build would delete the other version's base image, and recreating that image invalidates the whole build
-   * cache.
+   * Protects the base images from deletion by creating a stopped container for each, because the engine keeps
+   * images that are in use. Otherwise each version's build would delete the other version's base image, and
+   * recreating that image invalidates the whole build cache.
    */
   async function pinBaseImages(): Promise<void> {
     const images = await run('docker', ['images', '--quiet', 'kubelab-base']);

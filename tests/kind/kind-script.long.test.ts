@@ -3,7 +3,10 @@ import { test } from 'node:test';
 import { KIND_HEADER, KindCaller } from '../support/kind.ts';
 import { ownName } from '../support/lab.ts';
 
-/** Checks that a new cluster immediately has the objects that scripts for kind expect, and none of kubelab's extra objects. */
+/**
+ * Checks that a new cluster immediately has the objects that scripts for kind expect, and none of kubelab's
+ * extra objects.
+ */
 async function checkObjects(caller: KindCaller, name: string): Promise<void> {
   const lines = async (line: string) =>
     (await caller.output(`k() { kubectl -n kube-system "$@"; }; ${line}`)).split('\n').slice(0, -1);

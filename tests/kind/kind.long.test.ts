@@ -22,8 +22,8 @@ function runPod(name: string, image: string, node: string): string {
 }
 
 /**
- * Checks that the cluster's features really depend on the add-ons that represent them. Reaching a Service by name requires CoreDNS pods,
- * and reaching a new Service requires kube-proxy.
+ * Checks that the cluster's features really depend on the add-ons that represent them. Reaching a Service by
+ * name requires CoreDNS pods, and reaching a new Service requires kube-proxy.
  */
 async function checkAddons(caller: KindCaller, control: string, lab: string): Promise<void> {
   const system = (line: string) => caller.output(`k() { kubectl -n kube-system "$@"; }; ${line}`);
@@ -51,8 +51,8 @@ async function checkAddons(caller: KindCaller, control: string, lab: string): Pr
   await system('k scale deploy/coredns --replicas 1; k rollout status --timeout 2m deploy/coredns');
   await reach('all');
 
-  // Delete kube-proxy, then create a new Service. As in Kubernetes, kube-proxy's rules stay in the kernel, so the existing Service is still
-  // reachable but the new one is not.
+  // Delete kube-proxy, then create a new Service. As in Kubernetes, kube-proxy's rules stay in the kernel, so
+  // the existing Service is still reachable but the new one is not.
   await system(
     `k delete ds/kube-proxy; ${gone('kube-proxy')}; kubectl expose pod all --port 8080 --name later`,
   );
@@ -79,7 +79,10 @@ async function checkCrictl(caller: KindCaller, node: string, image: string): Pro
   assert.equal((await caller.run(`docker exec ${node} crictl ps`)).code, 1);
 }
 
-/** Checks that nodes and pods can reach a container on the `kind` network by name, and that a node cannot reach it after `kubelab cut`. */
+/**
+ * Checks that nodes and pods can reach a container on the `kind` network by name, and that a node cannot
+ * reach it after `kubelab cut`.
+ */
 async function checkKindNetwork(caller: KindCaller, cluster: string, lab: string): Promise<void> {
   const [server, worker] = [ownName('kind-server'), `${cluster}-worker`];
   const serve = `require('http').createServer((_, response) => response.end('hello')).listen(5000)`;

@@ -5,7 +5,10 @@ import { installedKubectls, TestLab } from '../support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
 import { canRepeat, repeatSession, sessionsOf } from '../support/transcript.ts';
 
-/** Replays the terminal sessions in `tests/kubectl`, which use every kubectl command, with the oldest and newest installed versions. */
+/**
+ * Replays the terminal sessions in `tests/kubectl`, which use every kubectl command, with the oldest and
+ * newest installed versions.
+ */
 const versions = [...installedKubectls(['1.27', '1.28', '1.29', '1.30', '1.31', '1.32', '1.33'])];
 const kubectls = new Map([versions[0], versions.at(-1)].filter((each) => each !== undefined));
 const busybox = findBusybox();
@@ -18,7 +21,10 @@ function unavailable(): string | false {
   return false;
 }
 
-/** Declares one test for each combination of a session in `files` and a kubectl version. Call this inside a suite that starts `lab`. */
+/**
+ * Declares one test for each combination of a session in `files` and a kubectl version. Call this inside a
+ * suite that starts `lab`.
+ */
 function testSessions(lab: TestLab, files: readonly string[]): void {
   let count = 0;
   for (const session of files.flatMap(sessionsOf))

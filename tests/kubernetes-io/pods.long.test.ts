@@ -1,4 +1,7 @@
-/** Tests the steps of kubernetes.io's tasks on pods and workloads that depend most on the node and its runtime. */
+/**
+ * Tests the steps of kubernetes.io's tasks on pods and workloads that depend most on the node and its
+ * runtime.
+ */
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';

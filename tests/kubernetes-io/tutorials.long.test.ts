@@ -1,5 +1,7 @@
 // needs: engine
-/** Tests the steps of kubernetes.io's tutorials and debugging tasks that depend most on the `docker` driver. */
+/**
+ * Tests the steps of kubernetes.io's tutorials and debugging tasks that depend most on the `docker` driver.
+ */
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -28,7 +30,9 @@ suite('tutorials and debugging tasks', { skip, timeout: 2_700_000 }, () => {
   const onNode = (node: string, script: string) => lab.ok(['shell', node, '--', 'sh', '-c', script]);
   const shows = (read: () => Promise<string>, pattern: RegExp) =>
     eventually(`${pattern} appears`, async () => assert.match(await read(), pattern) ?? true, WAIT_MS, 2000);
-  /** Requests a URL from a node, and returns the status code and the body. The code is 000 without a response. */
+  /**
+   * Requests a URL from a node, and returns the status code and the body. The code is 000 without a response.
+   */
   const get = (node: string, url: string) => onNode(node, `curl -s -m 3 -w ' %{http_code}' ${url}; true`);
   const runPod = async (name: string, spec: object, container: object) => {
     const containers = [{ name: 'main', image: TOOLBOX, command: ['sleep', '3600'], ...container }];

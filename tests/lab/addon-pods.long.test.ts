@@ -60,7 +60,8 @@ suite("kubeadm's add-ons in a lab with systemd", { skip: await reserveEngine(), 
       await run('kubectl drain node-2 --force --dry-run=client'),
       /cannot delete DaemonSet-managed Pods.*kube-proxy/,
     );
-    // The engine's resolver knows this name. It listens on the node's loopback address, which the DNS pods cannot reach themselves.
+    // The engine's resolver knows this name. It listens on the node's loopback address, which the DNS pods
+    // cannot reach themselves.
     assert.match(await run(lookUp('lb-1.')), FOUND);
   });
 

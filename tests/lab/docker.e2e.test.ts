@@ -18,7 +18,10 @@ import { checkReset } from '../support/reset-steps.ts';
 import { prerequisite, test } from '../support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
 
-/** Tests a small lab with the `docker` driver: each component is a container, and each node runs its own engine. */
+/**
+ * Tests a small lab with the `docker` driver: each component is a container, and each node runs its own
+ * engine.
+ */
 const kubectl = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
 const busybox = findBusybox();
 
@@ -231,8 +234,8 @@ suite('a lab with the docker driver', { skip: await unavailable(), timeout: 1_20
     assert.equal(answer, 'ENODATA\n');
   });
 
-  // Do not run this test directly after the one that kills the controller manager. A newly elected controller manager must first observe
-  // the nodes' heartbeats for a while before it marks a node NotReady.
+  // Do not run this test directly after the one that kills the controller manager. A newly elected controller
+  // manager must first observe the nodes' heartbeats for a while before it marks a node NotReady.
   test('a node that is cut off becomes NotReady, and stays cut off across a restart until it is reconnected', async () => {
     const isCut = async () =>
       (await lab.status()).members.find(({ name }) => name === 'node-2')?.isCut === true;

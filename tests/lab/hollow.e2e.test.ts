@@ -25,8 +25,8 @@ const kubectl = [...kubectls.values()][0];
 const LIGHT = ['--light', '--nodes=3', '--etcd=3', '--apiservers=2', '--timings=lab'];
 const shape = isThorough ? LIGHT : [];
 /**
- * Declares a test whose result may depend on whether the components share a process. Such a test runs against both the hollow lab and the
- * light lab.
+ * Declares a test whose result may depend on whether the components share a process. Such a test runs against
+ * both the hollow lab and the light lab.
  */
 const labTest = isThorough ? longTest : test;
 
@@ -220,8 +220,8 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
       t.after(() => operator.stop());
       await operator.start();
       await operator.survivesEachApiServer();
-      // Retry until the operator's write appears in the trace. While its watch is still disconnected, the operator may learn of the change
-      // from a list request, and traces do not cover list requests.
+      // Retry until the operator's write appears in the trace. While its watch is still disconnected, the
+      // operator may learn of the change from a list request, and traces do not cover list requests.
       let count = 0;
       const isTraced = async () => {
         await operator.reconciles(`traced ${++count}`);
@@ -376,7 +376,8 @@ suite(isThorough ? 'a light lab with several nodes' : 'a hollow lab', { timeout:
           );
           return ready.length === 6;
         },
-        // The timeout is long because earlier tests killed components, which makes the controller manager extend the nodes' grace period.
+        // The timeout is long because earlier tests killed components, which makes the controller manager
+        // extend the nodes' grace period.
         90_000,
       );
       assert.deepEqual(

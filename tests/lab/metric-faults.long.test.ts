@@ -1,4 +1,7 @@
-/** Debian's Prometheus watches a lab while faults are injected. Each fault must move the metrics that an operator watches. */
+/**
+ * Debian's Prometheus watches a lab while faults are injected. Each fault must move the metrics that an
+ * operator watches.
+ */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type ClientHttp2Session, connect } from 'node:http2';

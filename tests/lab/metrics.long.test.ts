@@ -46,7 +46,8 @@ suite('Prometheus', { skip: unavailable(), timeout: 600_000 }, () => {
           return (await execute('curl', [...words, `https://${labels.instance}/metrics`])).stdout;
         }),
       );
-      // The control plane allows anonymous requests but grants them no permissions, so it returns 403 instead of 401.
+      // The control plane allows anonymous requests but grants them no permissions, so it returns 403 instead
+      // of 401.
       const anonymous = ['apiserver', 'controller-manager', 'scheduler'].includes(labels.job) ? '403' : '401';
       assert.deepEqual(codes, [anonymous, '401', '403'], labels.job);
     }

@@ -12,7 +12,10 @@ import { prerequisite, test } from '../support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
 import { commandOf, labTraces } from '../support/traces.ts';
 
-/** These tests use a complete lab with the `netns` driver the way a user would: with a real kubectl, real containers and real crashes. */
+/**
+ * These tests use a complete lab with the `netns` driver the way a user would: with a real kubectl, real
+ * containers and real crashes.
+ */
 const VERSIONS = ['1.30', '1.31', '1.32', '1.33'];
 const kubectls = installedKubectls(VERSIONS);
 const busybox = findBusybox();
@@ -283,8 +286,8 @@ spec:
     const { stdout } = await execute('ip', ['netns', 'pids', `kubelab-${lab.name}-node-1`]);
     const kubelet = stdout.split('\n').find((pid) => /kubelet(\/src\/main\.ts|\.js)/.test(commandOf(pid)));
     process.kill(Number(kubelet), 'SIGKILL');
-    // Watch the node's Lease to detect the new kubelet. The Ready condition does not help, because it stays true for some seconds without a
-    // kubelet.
+    // Watch the node's Lease to detect the new kubelet. The Ready condition does not help, because it stays
+    // true for some seconds without a kubelet.
     const renewedAt = () =>
       lab.kubectlOk(['get', 'lease/node-1', '--namespace=kube-node-lease', '-o=jsonpath={.spec.renewTime}']);
     for (let renewals = 0; renewals < 3; renewals++) {

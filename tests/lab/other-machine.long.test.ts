@@ -10,7 +10,10 @@ import type { Pod } from '../support/objects.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
 import { labTraces } from '../support/traces.ts';
 
-/** Tests joining a node with containers from another machine, which is simulated by a network namespace with one veth link to the host. */
+/**
+ * Tests joining a node with containers from another machine, which is simulated by a network namespace with
+ * one veth link to the host.
+ */
 const kubectl = [...installedKubectls(['1.30', '1.31', '1.32', '1.33']).values()].at(-1);
 const busybox = findBusybox();
 const MACHINE = ownName('kubelab-test-machine');
@@ -147,7 +150,8 @@ suite('a node on another machine that runs containers', { skip: unavailable(), t
     await writeFile(`/proc/sys/net/ipv4/conf/${CABLE}/forwarding`, '1');
     await eventually('this machine reaches both', async () => (await reaches()).every(Boolean), 60_000);
     assert.deepEqual(await reaches(...neighbour), [false, false]);
-    // Add an exception to the lab's firewall rules. The same requests then succeed, which proves that those rules blocked them.
+    // Add an exception to the lab's firewall rules. The same requests then succeed, which proves that those
+    // rules blocked them.
     const chain = `ip kubelab_${lab.name.replaceAll('-', '_')} inbound`;
     assert.equal((await execute('nft', [`insert rule ${chain} iifname "${CABLE}" return`])).code, 0);
     await eventually('it reaches both', async () => (await reaches(...neighbour)).every(Boolean), 60_000);

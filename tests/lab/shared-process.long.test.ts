@@ -18,7 +18,8 @@ test('killing, pausing and cutting off three of six nodes in one process leaves 
   );
   assert.equal(new Set(nodes.slice(1).map(({ pid }) => pid)).size, 1);
 
-  // Wait for a healthy node to renew its Lease. By then, any in-flight renewals from the other nodes have arrived.
+  // Wait for a healthy node to renew its Lease. By then, any in-flight renewals from the other nodes have
+  // arrived.
   await lab.renews('node-4');
   const silent = ['node-1', 'node-2', 'node-3'];
   const renewTimes = () => Promise.all(silent.map((name) => lab.renewTime(name)));

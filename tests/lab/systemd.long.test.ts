@@ -10,7 +10,10 @@ import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 // The tests break kubelets and the control plane from inside the nodes, which the fault log does not record.
 expectWarnings(FAILING_PODS, /connection refused/, /"component":"kubelet"/);
 
-/** The flags for a lab whose nodes run systemd. All tests share this lab, in which `node-1` runs the control plane. */
+/**
+ * The flags for a lab whose nodes run systemd. All tests share this lab, in which `node-1` runs the control
+ * plane.
+ */
 const SIZE = ['--control-plane', 'pods', '--etcd', '1', '--apiservers', '1', '--nodes', '1'];
 const SLOW = { timeoutMs: 900_000 };
 /** The host's sysctls that systemd or Debian's units on a node would change if nothing prevented it. */
@@ -27,7 +30,10 @@ const hostSettings = () =>
 
 const CONFIG = '/var/lib/kubelet/config.yaml';
 const DROP_IN = '/usr/lib/systemd/system/kubelet.service.d/10-kubeadm.conf';
-/** Each row has a file, a `sed` script that breaks the file, and the error that `kubelab why` must then quote from the systemd journal. */
+/**
+ * Each row has a file, a `sed` script that breaks the file, and the error that `kubelab why` must then quote
+ * from the systemd journal.
+ */
 const MISTAKES = [
   [
     DROP_IN,
@@ -267,7 +273,8 @@ suite('nodes with systemd', { skip: await reserveEngine(), timeout: 1_500_000 },
       return stdout.trim();
     };
     const container = `${lab.name}-node-2`;
-    // The engine sorts a container's networks by name, so a network whose name starts with `a-` tends to become eth0.
+    // The engine sorts a container's networks by name, so a network whose name starts with `a-` tends to
+    // become eth0.
     const other = `a-${lab.name}`;
     await docker('network', 'create', other);
     t.after(async () => {

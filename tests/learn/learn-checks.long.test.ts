@@ -31,8 +31,9 @@ suite('lessons in a lab with containers', { skip: await lessonsUnavailable(), ti
   test("learn --verify runs a third-party scenario's code blocks, and rejects a check that passes before they run", async () => {
     const facts =
       'echo $(k get nodes,sc -o name) $(k get nodes -o jsonpath={..taints..key}) $(k get sc | grep default)';
-    // These code blocks are deliberately difficult to run. The first sets a variable without exporting it. The second, a manifest, changes
-    // immutable Pod fields. The last runs before the pod is ready, and reads from an empty stdin.
+    // These code blocks are deliberately difficult to run. The first sets a variable without exporting it.
+    // The second, a manifest, changes immutable Pod fields. The last runs before the pod is ready, and reads
+    // from an empty stdin.
     const blocks = [
       `SHADE='dark blue'; k run $NAME --image nothing --overrides '{"spec":{"schedulerName":"nobody"}}'`,
       `apiVersion: v1\nkind: Pod\nmetadata: {name: settings}\nspec: {containers: [{name: c, image: "localhost/kubelab-toolbox:1", command: [sleep, "999"]}]}`,

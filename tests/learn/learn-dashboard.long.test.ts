@@ -313,7 +313,8 @@ suite('the lesson controls in the dashboard', {
     await answering(true, () => button('Again').click());
     await page.locator('.lesson-help').waitFor({ state: 'detached' });
     await button('Next').waitFor();
-    // Resetting the lab restarted the controller manager. Such a restart does not count as a fault, so no stopwatch is shown.
+    // Resetting the lab restarted the controller manager. Such a restart does not count as a fault, so no
+    // stopwatch is shown.
     assert.equal(await page.locator('.watch.card').count(), 0);
   });
 });

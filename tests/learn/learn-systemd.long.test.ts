@@ -21,8 +21,8 @@ suite('the lessons that need systemd', { skip: withoutTool('crictl') || (await r
     await stopEngine();
   });
 
-  // Run the lessons in reverse order. Other lessons then follow the etcd restore lesson, which also verifies that a reset undoes the
-  // restore.
+  // Run the lessons in reverse order. Other lessons then follow the etcd restore lesson, which also verifies
+  // that a reset undoes the restore.
   for (const lesson of COURSE.filter(needsSystemd).toReversed()) testLesson(lab, lesson, 'docker');
 
   test('lesson commands get limited capabilities and a read-only /proc/sys in the shell, over SSH and under systemd', async () => {

@@ -78,7 +78,8 @@ try {
   const hasRoute = async () => (await ip('route show 10.96.0.0/16')) !== '';
   await eventually("the lab's route is back", hasRoute, 30_000, 200);
 
-  // If port 53 is taken, the lab still starts, but its nodes cannot reach a name server on the host's loopback.
+  // If port 53 is taken, the lab still starts, but its nodes cannot reach a name server on the host's
+  // loopback.
   await lab.ok(['stop'], SLOW);
   await once(createServer().listen(53, gateway).unref(), 'listening');
   await lab.ok(['start'], SLOW);

@@ -1,4 +1,7 @@
-/** Tests what a CNI plugin with its own policies needs from a lab. The reference plugin `ptp` stands in for such a plugin. */
+/**
+ * Tests what a CNI plugin with its own policies needs from a lab. The reference plugin `ptp` stands in for
+ * such a plugin.
+ */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';

@@ -19,9 +19,10 @@ const PLUGIN_IMAGE = 'kubelab-test/cni:1';
 const WAIT_MS = 90_000;
 
 /**
- * Works like kindnet. `NETWORKS` has one `name,podCIDR,address` entry for each node. Without the masquerading, the
- * API server would answer pods through the host's route to the pod network, which may lead to another lab.
- * It uses iptables, because nft 1.0 crashes when it reads the sets that the node's newer nft has written.
+ * Works like kindnet. `NETWORKS` has one `name,podCIDR,address` entry for each node. Without the
+ * masquerading, the API server would answer pods through the host's route to the pod network, which may lead
+ * to another lab. It uses iptables, because nft 1.0 crashes when it reads the sets that the node's newer nft
+ * has written.
  */
 const INSTALL = `#!/bin/busybox sh
 set -e
@@ -271,7 +272,8 @@ function testOwnPlugin(driver: string): void {
   test("pod networking still works with the user's CNI plugin after kubelab stop and start", async () => {
     await lab.ok(['stop']);
     assert.doesNotMatch(await lab.ok(['start'], { timeoutMs: 240_000 }), /No CNI plugin/);
-    // Containers can get new addresses when they start. Unlike a real plugin, this one does not watch the Nodes.
+    // Containers can get new addresses when they start. Unlike a real plugin, this one does not watch the
+    // Nodes.
     if (driver === 'docker') await installPlugin();
     await assertConnected();
   });

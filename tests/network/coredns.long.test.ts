@@ -1,4 +1,7 @@
-/** Sends generated queries to kubelab's DNS server and to CoreDNS, which `scripts/install-coredns.sh` installs. */
+/**
+ * Sends generated queries to kubelab's DNS server and to CoreDNS, which `scripts/install-coredns.sh`
+ * installs.
+ */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { createSocket } from 'node:dgram';
@@ -44,7 +47,9 @@ const pick = <T>(random: Random, list: readonly T[]) => list[random.int(list.len
 const times = <T>(count: number, make: (at: number) => T) =>
   Array.from({ length: count }, (_, at) => make(at));
 
-/** Returns Services of each type with their EndpointSlices. Addresses repeat, so some are in several Services. */
+/**
+ * Returns Services of each type with their EndpointSlices. Addresses repeat, so some are in several Services.
+ */
 function generateObjects(random: Random) {
   const names: string[] = [];
   const addresses = ['192.0.2.6', '2001:db8::6', '192.0.2.77'];

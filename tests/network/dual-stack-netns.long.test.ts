@@ -3,7 +3,8 @@ import { checkIpFamily, FAMILIES, ipFamiliesUnavailable } from '../support/dual-
 import { TestLab } from '../support/lab.ts';
 
 /**
- * Tests labs that use the netns driver and give IPv6 addresses to pods, Services and nodes. These labs do not use the host's Docker engine.
+ * Tests labs that use the netns driver and give IPv6 addresses to pods, Services and nodes. These labs do not
+ * use the host's Docker engine.
  */
 const skip = ipFamiliesUnavailable();
 

@@ -9,7 +9,10 @@ import { prerequisite, test } from '../support/story.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
 import { assertWhyIsSilent } from '../support/why.ts';
 
-/** The nodes use 53 and 10250 themselves, reserve 443 for TLS, and serve the address of the Ingresses on 61080. */
+/**
+ * The nodes use 53 and 10250 themselves, reserve 443 for TLS, and serve the address of the Ingresses
+ * on 61080.
+ */
 const PORTS = [80, 53, 443, 10_250, 61_080];
 
 suite('the addresses of Gateways and Ingresses', { skip: ipFamiliesUnavailable(), timeout: 900_000 }, () => {

@@ -1,6 +1,6 @@
 /**
- * The steps of `host-protections.long.test.ts`. They run in namespaces that have no route out, and that play a
- * laptop with a LAN and a VPN.
+ * The steps of `host-protections.long.test.ts`. They run in namespaces that have no route out, and that play
+ * a laptop with a LAN and a VPN.
  */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';

@@ -159,7 +159,8 @@ suite('traffic into a cluster', { skip: unavailable(), timeout: 400_000 }, () =>
     }
     await lab.kubectlOk(['wait', '--for=condition=Ready', 'pod/friend', 'pod/stranger', '--timeout=60s']);
     const { spec } = await lab.json<{ spec: { clusterIP: string } }>(['get', 'service', 'web']);
-    // Use nc instead of wget. In a statically linked busybox, wget can crash in its DNS resolver when `kubectl exec` runs it directly.
+    // Use nc instead of wget. In a statically linked busybox, wget can crash in its DNS resolver when
+    // `kubectl exec` runs it directly.
     const ask = `printf 'GET / HTTP/1.0\\r\\n\\r\\n' | nc -w 2 ${spec.clusterIP} 80`;
     const reaches = async (from: string) =>
       (await lab.kubectl(['exec', from, '--', 'sh', '-c', ask])).stdout.includes('kubelab');
@@ -180,8 +181,8 @@ suite('traffic into a cluster', { skip: unavailable(), timeout: 400_000 }, () =>
     const onLocalhost = () => quietly(fetchFrom('localhost', Number(new URL(url).port)));
     assert.equal(await eventually('the node port answers', onLocalhost), '200 kubelab');
     await lab.ok(['kill', 'node-1']);
-    // Replace the pod, so that the request cannot succeed through the dead node. That node's rules are still in the kernel, and point to
-    // the old pod.
+    // Replace the pod, so that the request cannot succeed through the dead node. That node's rules are still
+    // in the kernel, and point to the old pod.
     await lab.kubectlOk(['rollout', 'restart', 'deployment/web']);
     await lab.kubectlOk(['rollout', 'status', 'deployment/web', '--timeout=90s']);
     assert.equal(await eventually('it answers through node-2', answers, 60_000), '200 kubelab');

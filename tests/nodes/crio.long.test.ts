@@ -66,7 +66,9 @@ suite('CRI-O', { timeout: 900_000, skip: programs === undefined && 'KUBELAB_TEST
     assert.match(stderr, /^problem$/m);
   });
 
-  /** Starts kubectl. With `hasTerminal`, it runs under the `script` program, which provides a pseudo-terminal. */
+  /**
+   * Starts kubectl. With `hasTerminal`, it runs under the `script` program, which provides a pseudo-terminal.
+   */
   function session(words: readonly string[], { input = '', hasTerminal = false } = {}) {
     const args = ['--kubeconfig', lab.kubeconfig, `--cache-dir=${lab.home}/cache`, ...words];
     const child = hasTerminal

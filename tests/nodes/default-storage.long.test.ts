@@ -82,7 +82,8 @@ suite('claims that use the default StorageClass', { skip, timeout: 300_000 }, ()
       const node = first?.spec.nodeName ?? '';
       await lab.ok(['kill', node]);
       await lab.ok(['start', node], { timeoutMs: 120_000 });
-      // Retry the read instead of checking the pod's status, which stays stale until the restarted node reports again.
+      // Retry the read instead of checking the pod's status, which stays stale until the restarted node
+      // reports again.
       const text = await eventually(
         'the restarted node answers',
         () => read('web-0').catch(() => undefined),

@@ -30,7 +30,10 @@ interface SavedLab {
   };
 }
 
-/** The container runtimes to test. `engineWords` is a part of the engine's command line that identifies its process. */
+/**
+ * The container runtimes to test. `engineWords` is a part of the engine's command line that identifies its
+ * process.
+ */
 const RUNTIMES = [
   { runtime: 'containerd', engineWords: 'containerd --config' },
   { runtime: 'docker', engineWords: '--exec-root=/run/docker' },
@@ -46,8 +49,8 @@ for (const { runtime, engineWords } of RUNTIMES) {
     const COUNT = 12;
     const LONG_MS = 240_000;
     /**
-     * The polling interval for states that persist once reached. It is long because each poll starts a process, which takes CPU from the
-     * node.
+     * The polling interval for states that persist once reached. It is long because each poll starts a
+     * process, which takes CPU from the node.
      */
     const POLL_MS = 2000;
 
@@ -63,7 +66,8 @@ for (const { runtime, engineWords } of RUNTIMES) {
          line=$(tr '\\0' ' ' < "$p/cmdline" 2>/dev/null)
          case "$line" in *"$1"*) [ "\${p#/proc/}" = $$ ] || { kill -9 "\${p#/proc/}"; exit 0; } ;; esac
        done; exit 1`,
-        // `words` becomes `$1` in the script. The shell's own command line contains it too, so the script skips its own PID.
+        // `words` becomes `$1` in the script. The shell's own command line contains it too, so the script
+        // skips its own PID.
         'sh',
         words,
       ]);

@@ -12,7 +12,10 @@ import { checkChangedNode } from './changed-node.ts';
 // Some containers exit on purpose, and one kubelet waits for its Node object.
 expectWarnings(FAILING_PODS, /Unable to register node/);
 
-/** Tests the node and pod features that tutorials use, with every installed kubectl, in a lab created from a configuration file. */
+/**
+ * Tests the node and pod features that tutorials use, with every installed kubectl, in a lab created from a
+ * configuration file.
+ */
 const kubectls = installedKubectls(['1.20', '1.27', '1.33']);
 const busybox = findBusybox();
 const WAIT_MS = 240_000;

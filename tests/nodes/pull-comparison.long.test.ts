@@ -1,4 +1,6 @@
-/** The same pulls with and without the image cache, on troubled networks, in a sandbox without a route out. */
+/**
+ * The same pulls with and without the image cache, on troubled networks, in a sandbox without a route out.
+ */
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';

@@ -230,7 +230,8 @@ spec: {attachRequired: false}`);
     });
 }
 
-// The tests run concurrently, because most wait for the kubelet's volume refresh, which happens once a minute.
+// The tests run concurrently, because most wait for the kubelet's volume refresh, which happens once a
+// minute.
 suite('volumes with the netns driver', { skip: unavailable(), concurrency: true }, () =>
   volumeTests('netns'),
 );

@@ -13,7 +13,10 @@ import { execWithClient, Sink } from '../support/javascript-client.ts';
 import { installedKubectls, TestLab } from '../support/lab.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
 
-/** Tests logs, exec, port-forward, proxies and usage of real containers, with the oldest and the newest installed kubectl. */
+/**
+ * Tests logs, exec, port-forward, proxies and usage of real containers, with the oldest and the newest
+ * installed kubectl.
+ */
 const kubectls = installedKubectls(['1.27', '1.30', '1.33']);
 const busybox = findBusybox();
 const LONG_LINE_BYTES = 100_000;
@@ -205,7 +208,8 @@ suite('streams to real containers', { skip: unavailable(), timeout: 600_000 }, (
   test('the API server proxies to pods, Services and nodes', async () => {
     const raw = (path: string) => lab.kubectlOk(['get', '--raw', `/api/v1/${path}`]);
     assert.equal(await raw('namespaces/default/pods/web:8080/proxy/'), 'kubelab\n');
-    // Unlike port-forward, the API server connects to the pod's IP address. Webhooks and aggregated APIs are dialled in the same way.
+    // Unlike port-forward, the API server connects to the pod's IP address. Webhooks and aggregated APIs are
+    // dialled in the same way.
     await assert.rejects(raw('namespaces/default/pods/web:9090/proxy/'), /ECONNREFUSED/);
     assert.match(await raw('namespaces/default/services/web:http/proxy/cgi-bin/who'), /^web /);
     assert.equal(await raw('nodes/node-1/proxy/healthz'), 'ok');

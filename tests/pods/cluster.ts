@@ -1,4 +1,6 @@
-/** The test's namespace in one cluster, with a watch on its pods and events, and the pod that runs relay.sh. */
+/**
+ * The test's namespace in one cluster, with a watch on its pods and events, and the pod that runs relay.sh.
+ */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

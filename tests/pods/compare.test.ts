@@ -5,7 +5,10 @@ import { compare, judge } from './compare.ts';
 const facts = (values: Record<string, string>) =>
   new Map(Object.entries({ scenario: 'completed', ...values }));
 
-/** Each letter is the value of a fact in one run. Returns the numbers of runs, differences and occasional differences. */
+/**
+ * Each letter is the value of a fact in one run. Returns the numbers of runs, differences and occasional
+ * differences.
+ */
 async function counts(ours: string, theirs: string) {
   const { runs, differences, occasional } = await compare(
     (round) => Promise.resolve([facts({ x: ours.charAt(round) }), facts({ x: theirs.charAt(round) })]),

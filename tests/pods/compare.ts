@@ -8,7 +8,9 @@ export interface Verdict {
   readonly runs: number;
   /** Facts that were the same in all runs on Kubernetes, and different in most runs on kubelab. */
   readonly differences: string[];
-  /** Facts that were the same in all runs on Kubernetes, and different in a minority of the runs on kubelab. */
+  /**
+   * Facts that were the same in all runs on Kubernetes, and different in a minority of the runs on kubelab.
+   */
   readonly occasional: string[];
   /** The reasons for the differences that do not count. */
   readonly excuses: Set<string>;
@@ -36,7 +38,9 @@ export function judge(ours: readonly Facts[], theirs: readonly Facts[], runtime:
   return verdict;
 }
 
-/** Runs a pod on both sides, and repeats that while a fact differs. `runBoth` returns kubelab's facts first. */
+/**
+ * Runs a pod on both sides, and repeats that while a fact differs. `runBoth` returns kubelab's facts first.
+ */
 export async function compare(
   runBoth: (round: number) => Promise<readonly [Facts, Facts]>,
   runtime: string,

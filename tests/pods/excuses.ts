@@ -1,4 +1,6 @@
-/** The differences from Kubernetes 1.34 that do not count. A difference reads `fact: kubelab ≠ Kubernetes`. */
+/**
+ * The differences from Kubernetes 1.34 that do not count. A difference reads `fact: kubelab ≠ Kubernetes`.
+ */
 type Excuses = readonly (readonly [reason: string, pattern: RegExp])[];
 
 const ON_ANY_RUNTIME: Excuses = [

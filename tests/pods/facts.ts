@@ -93,7 +93,10 @@ export function factsOf(recording: Recording): Facts {
   return new Map(facts.map(([key, value]) => [key, hideAddresses(value)]));
 }
 
-/** Reports whether an event comes from a probe that met a container as it stopped, or from a cache that was slow to fill. */
+/**
+ * Reports whether an event comes from a probe that met a container as it stopped, or from a cache that was
+ * slow to fill.
+ */
 function isAccidental({ about, reason, message }: PodEvent, journal: string): boolean {
   if (message.startsWith('Liveness probe failed'))
     return !journal.includes(`${about} fail ${PROBES.livenessProbe}`);
@@ -108,7 +111,10 @@ function joined(facts: readonly Fact[], join: (values: string[]) => string): Fac
   ]);
 }
 
-/** Each part of the status has its own sequence, because a kubelet may report two changes in one write or in two. */
+/**
+ * Each part of the status has its own sequence, because a kubelet may report two changes in one write or in
+ * two.
+ */
 function sequences(statuses: readonly Status[]): Fact[] {
   const all = statuses.flatMap((status): Fact[] => [
     ['phases', words(status.phase)],

@@ -1,4 +1,7 @@
-/** The images of generated pods. `node tests/pods/images.ts FILE` writes them to an archive for another cluster. */
+/**
+ * The images of generated pods. `node tests/pods/images.ts FILE` writes them to an archive for another
+ * cluster.
+ */
 import { writeFile } from 'node:fs/promises';
 import { buffer } from 'node:stream/consumers';
 import { must } from '@kubelab/component-base';

@@ -1,6 +1,6 @@
 /**
- * Runs the same generated pods on kubelab's kubelet and on a real one, and compares their states, their events and
- * what their containers see. docs/internals/testing.md explains the setup and the variables.
+ * Runs the same generated pods on kubelab's kubelet and on a real one, and compares their states, their
+ * events and what their containers see. docs/internals/testing.md explains the setup and the variables.
  */
 import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';

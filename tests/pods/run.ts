@@ -67,7 +67,9 @@ export async function run(cluster: Cluster, scenario: Scenario): Promise<Recordi
     }
   }
 
-  /** A kubelet sends its events in order, so all have arrived once it reports that it rejected one more pod. */
+  /**
+   * A kubelet sends its events in order, so all have arrived once it reports that it rejected one more pod.
+   */
   async function awaitEvents(): Promise<void> {
     const marker = { name: `${name}-marker`, namespace };
     const containers = [{ name: 'main', image: ROOT_IMAGE, imagePullPolicy: 'Never' }];

@@ -249,7 +249,9 @@ function loseReadiness(story: Story): void {
   story.send(story.main, 'pass', PROBES.readinessProbe);
 }
 
-/** Incidents that may stop a container. A pod has at most one, so that its back-off does not depend on timing. */
+/**
+ * Incidents that may stop a container. A pod has at most one, so that its back-off does not depend on timing.
+ */
 export const FAILURES: Record<string, Incident> = {
   exit: (story) => () => {
     const code = story.dice.pick(0, 1, 42);
@@ -323,7 +325,8 @@ function startContainers(story: Story): void {
     story.start(each);
     story.look(each, 'at first');
     const isInit = spec.initContainers.includes(each) && !isSidecar(each);
-    // The container after a sidecar starts at the same time, so a sidecar's changes would race with its mounts.
+    // The container after a sidecar starts at the same time, so a sidecar's changes would race with its
+    // mounts.
     if (!isSidecar(each) && dice.chance(0.7))
       story.send(each, 'write', dice.pick(700, 1777, 775), dice.pick('1000:1000', '4321'));
     if (!isInit) continue;

@@ -1,4 +1,6 @@
-/** Compares the facts about a lab with those about the real cluster, and with the list of known differences. */
+/**
+ * Compares the facts about a lab with those about the real cluster, and with the list of known differences.
+ */
 import { readFileSync } from 'node:fs';
 import { parse } from 'yaml';
 
@@ -17,7 +19,10 @@ export interface Difference {
   readonly in: readonly Preset[];
   readonly what: string;
   readonly why: string;
-  /** Patterns for the facts that only the real cluster has, and for those that only the lab has. `*` matches any text. */
+  /**
+   * Patterns for the facts that only the real cluster has, and for those that only the lab has. `*` matches
+   * any text.
+   */
   readonly missing?: readonly string[];
   readonly extra?: readonly string[];
 }

@@ -23,7 +23,9 @@ export interface AnyObject {
   readonly data?: object;
 }
 
-/** The API server and the controller manager create these in every cluster. The conformance tests cover them. */
+/**
+ * The API server and the controller manager create these in every cluster. The conformance tests cover them.
+ */
 function isOfKubernetes({ kind, metadata: { name, labels = {} } }: AnyObject): boolean {
   const isDefault = labels['kubernetes.io/bootstrapping'] === 'rbac-defaults';
   if (isDefault) return !/^(kubelab:|kubeadm:|system:coredns$)/.test(name);

@@ -1,5 +1,8 @@
 // needs: engine
-/** `why -A` and `status` report nothing about a new lab. `presets.long.test.ts` checks the same for the presets. */
+/**
+ * `why -A` and `status` report nothing about a new lab. `presets.long.test.ts` checks the same for the
+ * presets.
+ */
 import { after, before, suite, test } from 'node:test';
 import { probeNetns } from '@kubelab/lab/netns';
 import { reserveEngine, startEngine } from '../support/engine.ts';

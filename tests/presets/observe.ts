@@ -11,7 +11,10 @@ const KINDS =
   'nodes,namespaces,pods,deployments,daemonsets,statefulsets,services,configmaps,secrets,serviceaccounts,' +
   'roles,rolebindings,clusterroles,clusterrolebindings,storageclasses,ingressclasses,customresourcedefinitions';
 
-/** Returns the facts about a lab that is the current context of the user's kubeconfig. `node` is its control-plane node. */
+/**
+ * Returns the facts about a lab that is the current context of the user's kubeconfig. `node` is its
+ * control-plane node.
+ */
 export async function labFacts(user: Shell, lab: string, node: string): Promise<string[]> {
   const { items } = JSON.parse(await user.output(`kubectl get ${KINDS} -A -o json`)) as {
     items: AnyObject[];

@@ -1,6 +1,6 @@
 /**
- * Prints the facts for `real/kubeadm-init.yaml`. Run it as root, with kubeadm on `PATH`. kubeadm gets no network,
- * and empty folders in place of the machine's.
+ * Prints the facts for `real/kubeadm-init.yaml`. Run it as root, with kubeadm on `PATH`. kubeadm gets no
+ * network, and empty folders in place of the machine's.
  */
 import { execFileSync } from 'node:child_process';
 import { parse, stringify } from 'yaml';
@@ -60,7 +60,8 @@ const facts = [
   ...(output.match(/^file .*/gm) ?? []),
   ...sections(/\[kubeconfig\] (\/etc\S+)/).flatMap(([, file = '', text = '']) => kubeconfigFacts(file, text)),
 ];
-// The phase kubelet-finalize, which needs a running kubelet, replaces this certificate with the path of a file.
+// The phase kubelet-finalize, which needs a running kubelet, replaces this certificate with the path of a
+// file.
 const lasting = facts.filter((fact) => !fact.includes('kubelet.conf: certificate'));
 const version = /Using Kubernetes version: (\S+)/.exec(output)?.[1];
 process.stdout.write(`# Written by record-kubeadm.ts with kubeadm ${version}.\n`);

@@ -1,5 +1,8 @@
 // needs: engine
-/** A preset's lab from version 0.6.0, which lacked kubeadm's conventions, keeps its names and its room for pods. */
+/**
+ * A preset's lab from version 0.6.0, which lacked kubeadm's conventions, keeps its names and its room for
+ * pods.
+ */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -81,7 +81,10 @@ export async function balancerIp(
     ?.ingress?.[0]?.ip;
 }
 
-/** Sends each request `times` times, and returns how often each got the status 200. All must have the same client. */
+/**
+ * Sends each request `times` times, and returns how often each got the status 200. All must have the same
+ * client.
+ */
 export async function send(
   lab: TestLab,
   requests: readonly PathRequest[],

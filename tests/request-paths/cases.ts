@@ -12,7 +12,10 @@ export interface PathCase {
   /** Additions to the client's spec. */
   readonly client?: object;
   readonly answer: RegExp;
-  /** Follows advice that is given in words. By default, the suggested command is run or the suggested URL is used. */
+  /**
+   * Follows advice that is given in words. By default, the suggested command is run or the suggested URL is
+   * used.
+   */
   readonly fix?: readonly Step[];
 }
 

@@ -312,7 +312,8 @@ suite('kubelab why --to', { skip, timeout: 1_800_000 }, () => {
         500,
       );
       const pods = await list<Pod>('pods');
-      // When a Service that is created last works on both nodes, the earlier changes have very likely arrived too.
+      // When a Service that is created last works on both nodes, the earlier changes have very likely arrived
+      // too.
       await asker.run([
         service(`last-${round}`, {
           type: 'NodePort',
@@ -327,7 +328,8 @@ suite('kubelab why --to', { skip, timeout: 1_800_000 }, () => {
       const requests = new Map<string, PathRequest>();
       for (const read = snapshot(); requests.size < REQUESTS_PER_ROUND;) {
         const request = generate.request(pods, services);
-        // Whether an ipBlock admits an outside client depends on an address that `why` is not told. Any other unknown is a failure.
+        // Whether an ipBlock admits an outside client depends on an address that `why` is not told. Any other
+        // unknown is a failure.
         if (
           request.from === undefined &&
           /Only some source addresses/.test(renderPath(await predict(read, request)))
@@ -335,7 +337,8 @@ suite('kubelab why --to', { skip, timeout: 1_800_000 }, () => {
           count('not compared');
         else requests.set(JSON.stringify(request), request);
       }
-      // Repeat a disagreement with more connections and more time, because the machine may be busy and endpoints are chosen at random.
+      // Repeat a disagreement with more connections and more time, because the machine may be busy and
+      // endpoints are chosen at random.
       let open = [...requests.values()];
       for (const [times, seconds] of [
         [4, 2],
@@ -351,7 +354,8 @@ suite('kubelab why --to', { skip, timeout: 1_800_000 }, () => {
             for (const [i, request] of group.entries()) {
               const path = await predict(read, request);
               let real = { 0: 'problem', [times]: 'healthy' }[must(successes[i])] ?? 'partial';
-              // If the node that picks the endpoint drops a SYN, TCP sends it again and may get another endpoint.
+              // If the node that picks the endpoint drops a SYN, TCP sends it again and may get another
+              // endpoint.
               if (real === 'healthy' && path.isPartial && (await losesSyns(lab, request))) real = 'partial';
               if (real === (path.isPartial ? 'partial' : path.outcome))
                 count(real === 'problem' ? must(path.cause) : real);

@@ -210,7 +210,8 @@ suite('saves and resets', { timeout: 900_000 }, () => {
     assert.match(await refusal('restore', 'shop'), /is a save, not a backup file: .*reset shop/);
     await lab.ok(['saves', '--delete', 'shop']);
     assert.match(await refusal('reset', 'shop'), /no save "shop"/);
-    // Simulate a lab from an earlier version, which has no saves folder. "up" must not save that lab's current state as "first-ready".
+    // Simulate a lab from an earlier version, which has no saves folder. "up" must not save that lab's
+    // current state as "first-ready".
     await rm(join(lab.folder, 'images/saves'), { recursive: true });
     await lab.ok(['up']);
     assert.match(await refusal('reset'), /no "first-ready" save: an earlier version/);

@@ -20,7 +20,9 @@ test(`a reset restores the saved objects after each of ${KINDS} kinds of damage,
   const random = seededRandom(SEED);
   const pick = <T>(things: readonly T[]) => things[random.int(things.length)] as T;
   const used = new Set<string>();
-  /** Picks random ways to damage the lab from `damages`. None is repeated until all of them have been used. */
+  /**
+   * Picks random ways to damage the lab from `damages`. None is repeated until all of them have been used.
+   */
   const some = (damages: Record<string, Damage>, counts: readonly number[]) =>
     Array.from({ length: pick(counts) }, () => {
       const unused = Object.entries(damages).filter(([name]) => !used.has(name));
@@ -38,7 +40,8 @@ test(`a reset restores the saved objects after each of ${KINDS} kinds of damage,
       ...some(OF_MEMBERS, [0, 1]),
     ];
     const what = `in round ${round} of SEED=${SEED}: ${damages.map(([name]) => name).join(', ')}`;
-    // Ignore errors from all but the first damage step, because an earlier step may have removed an object that a later one needs.
+    // Ignore errors from all but the first damage step, because an earlier step may have removed an object
+    // that a later one needs.
     for (const [index, [, damage]] of damages.entries())
       await (index === 0 ? damage(lab, pick) : damage(lab, pick).catch(String));
     const stderr = await lab.reset('shop', what);

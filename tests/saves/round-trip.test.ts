@@ -92,7 +92,9 @@ class Node {
   }
 }
 
-/** Returns whether the files were saved. A save may only fail for a path that is too long, and must name it. */
+/**
+ * Returns whether the files were saved. A save may only fail for a path that is too long, and must name it.
+ */
 function trySave(node: Node, name: string, { claim, folder: tree }: Files): Promise<boolean> {
   return node.save(name).then(
     () => true,

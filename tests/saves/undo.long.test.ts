@@ -59,7 +59,10 @@ suite('a reset loses nothing', {
     const isRunning = async () => (await lab.ask('GET', `${CORE}/pods/${name}`)).status?.phase === 'Running';
     await eventually(`${name} runs`, isRunning, WAIT_MS, 100);
   };
-  /** Runs a pod with a new PersistentVolumeClaim on `node`. Returns the host path of a file in the claim's volume. */
+  /**
+   * Runs a pod with a new PersistentVolumeClaim on `node`. Returns the host path of a file in the claim's
+   * volume.
+   */
   const runWithClaim = async (name: string, node: string) => {
     const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
     const { metadata } = await lab.ask('POST', `${CORE}/persistentvolumeclaims`, {
@@ -186,8 +189,9 @@ suite('a reset loses nothing', {
   });
 
   /**
-   * Runs `kubelab reset` and kills it partway through. If `at` is `[program, pattern]`, the reset is killed when it runs that program with
-   * matching arguments. If `at` is a function, the reset is killed once it returns true.
+   * Runs `kubelab reset` and kills it partway through. If `at` is `[program, pattern]`, the reset is killed
+   * when it runs that program with matching arguments. If `at` is a function, the reset is killed once it
+   * returns true.
    */
   const killReset = async (save: string, at: readonly [string, string] | (() => Promise<boolean>)) => {
     const bin = join(lab.home, 'bin');

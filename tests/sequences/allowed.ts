@@ -20,7 +20,9 @@ const BEFORE_UPDATE = /^(update|stop|kill|save|backup|load|configmap|run pod|sca
 const MAY_BE_ABANDONED = /^(up|start|stop|save|reset|minikube addons)$/;
 const MAY_BE_REPEATED = /^(remove|backup|restore|load|down|kill|minikube node (stop|start|delete))$/;
 
-/** Returns the possible states after the step, or undefined if one of the present states does not allow it. */
+/**
+ * Returns the possible states after the step, or undefined if one of the present states does not allow it.
+ */
 export function advance(models: readonly Model[], step: Step): Model[] | undefined {
   if (!models.every((model) => isAllowed(model, step))) return undefined;
 
@@ -180,7 +182,8 @@ function isClear(nodes: readonly NodeModel[], entries: readonly Entry[]): boolea
   if (added.length === 0) return true;
   if (added.some(({ name }) => name?.startsWith('node-'))) return false;
 
-  // A new name may also be an attempt to rename a node, unless it follows the nodes' entries or those have names.
+  // A new name may also be an attempt to rename a node, unless it follows the nodes' entries or those have
+  // names.
   const areNamed = matches.every(([{ name }, node]) => name || !node);
   const areLast = matches.findIndex(([, node]) => node === undefined) === nodes.length;
   if (entries.length - added.length < nodes.length || !(areNamed || areLast)) return false;

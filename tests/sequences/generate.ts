@@ -1,4 +1,6 @@
-/** Generates the sequence of a seed. It proposes random steps, and keeps those that the model allows. Pure. */
+/**
+ * Generates the sequence of a seed. It proposes random steps, and keeps those that the model allows. Pure.
+ */
 import { must } from '@kubelab/component-base';
 import { Dice } from '../pods/dice.ts';
 import { advance } from './allowed.ts';
@@ -187,7 +189,10 @@ class Generator {
     };
   }
 
-  /** Keeps the step as it is if it cannot be interrupted, so that such steps are no rarer than their weight says. */
+  /**
+   * Keeps the step as it is if it cannot be interrupted, so that such steps are no rarer than their weight
+   * says.
+   */
   #sometimesInterrupted(step: Step, probability: number): Step {
     const dice = this.#dice;
     if (!dice.chance(probability)) return step;

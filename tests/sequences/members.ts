@@ -1,4 +1,6 @@
-/** Finds a lab's running processes through its supervisor or the Docker engine, without starting a command. */
+/**
+ * Finds a lab's running processes through its supervisor or the Docker engine, without starting a command.
+ */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { attempt } from '@kubelab/component-base';

@@ -79,7 +79,9 @@ export const settingOf = ({ settings }: Model, name: SettingName) => settings[na
 export const nodeOf = ({ contents }: Model, name: string) =>
   contents.nodes.find((node) => node.name === name);
 export const hasContainers = ({ setup }: Model) => setup.driver !== 'hollow';
-/** With other timings, the test's pods tolerate unreachable nodes, so that a busy machine cannot evict them. */
+/**
+ * With other timings, the test's pods tolerate unreachable nodes, so that a busy machine cannot evict them.
+ */
 export const evictsPods = ({ timings }: Model['setup']) => timings === 'light';
 
 export function hasApi({ phase, faults }: Model): boolean {

@@ -1,4 +1,7 @@
-/** Reads what is really in effect, from the API, the running processes and the nodes. It never reads the lab's plan. */
+/**
+ * Reads what is really in effect, from the API, the running processes and the nodes. It never reads the lab's
+ * plan.
+ */
 import { once } from 'node:events';
 import { connect } from 'node:tls';
 import type {
@@ -130,7 +133,10 @@ async function nodesBehindPorts({ ports }: Session): Promise<Map<string, string[
   return found;
 }
 
-/** Returns a line for each verb that a built-in ClusterRole grants, and for each subject of a built-in binding. */
+/**
+ * Returns a line for each verb that a built-in ClusterRole grants, and for each subject of a built-in
+ * binding.
+ */
 export async function permissionsOf(session: Session): Promise<Set<string>> {
   const builtIn = <T>(resource: string) =>
     session.list<T>(

@@ -65,7 +65,9 @@ export type UserAction =
 
 export interface Interruption {
   readonly signal: 'SIGINT' | 'SIGKILL' | 'SIGSTOP';
-  /** The signal is sent at the command's nth file change, connection or child process. See `interrupt.cjs`. */
+  /**
+   * The signal is sent at the command's nth file change, connection or child process. See `interrupt.cjs`.
+   */
   readonly at: number;
   readonly delayMs?: number;
   /** True if the user then runs the same command again. */

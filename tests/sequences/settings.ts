@@ -8,7 +8,10 @@ export interface Setting {
   readonly file?: (value: string) => object;
   /** The kinds of members that restart for a change. */
   readonly restarts: readonly string[];
-  /** The word in the command line of a running member that shows the value. Without it, the value is `initial`. */
+  /**
+   * The word in the command line of a running member that shows the value. Without it, the value is
+   * `initial`.
+   */
   readonly shownBy?: { readonly kind: string; readonly word: RegExp; readonly means?: string };
   /** The name in `minikube addons`. */
   readonly addon?: string;

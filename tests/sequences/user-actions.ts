@@ -1,4 +1,7 @@
-/** Runs the steps in which the user changes objects and files. They use HTTP, because kubectl is slow to start. */
+/**
+ * Runs the steps in which the user changes objects and files. They use HTTP, because kubectl is slow to
+ * start.
+ */
 import { mkdir, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { must } from '@kubelab/component-base';
@@ -127,7 +130,9 @@ export function deployment(setup: Model['setup'], app: string, replicas: number,
   return { spec: { replicas, selector: { matchLabels: { app } }, template, ...more } };
 }
 
-/** Sets a namespace, and can switch to a user without permissions. Like kubectl, it saves the file as YAML. */
+/**
+ * Sets a namespace, and can switch to a user without permissions. Like kubectl, it saves the file as YAML.
+ */
 async function editKubeconfig(path: string, switchesUser: boolean): Promise<void> {
   const config = readKubeconfig(path);
   const { context } = must(config.contexts[0]);

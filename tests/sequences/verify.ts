@@ -74,7 +74,9 @@ async function unavailable({ driver, release }: AnySequence): Promise<string | f
   );
 }
 
-/** Runs the sequence. If it fails, throws an error with a shorter sequence and the command that replays it. */
+/**
+ * Runs the sequence. If it fails, throws an error with a shorter sequence and the command that replays it.
+ */
 export async function verify<S extends AnySequence>(
   t: TestContext,
   kind: Kind<S>,

@@ -25,7 +25,10 @@ const CONFIGURATIONS: readonly Partial<NodeSettings>[] = [
   { nodeCount: 5, snapshotCount: 20, walSegmentBytes: 8192 },
 ];
 
-/** Sends requests one at a time, to each member in turn. Returns all responses, and a hash of the store's final contents. */
+/**
+ * Sends requests one at a time, to each member in turn. Returns all responses, and a hash of the store's
+ * final contents.
+ */
 async function answersOf(seed: number, settings: Partial<NodeSettings>): Promise<string[]> {
   const answers: string[] = [];
   await Lab.run(async (lab) => {
@@ -35,7 +38,8 @@ async function answersOf(seed: number, settings: Partial<NodeSettings>): Promise
     for (let i = 0; i < REQUESTS; i++) {
       const request = random.float() < 0.6 ? requests.rich() : requests.next();
       const node = must(lab.nodes[i % lab.nodes.length]);
-      // As in etcd, some responses depend on how many log entries the member has applied. So wait until all members have caught up.
+      // As in etcd, some responses depend on how many log entries the member has applied. So wait until all
+      // members have caught up.
       await lab.until('all members have caught up', () => new Set(lab.nodes.map(appliedOf)).size === 1);
       const answer = await lab.ask(node, (running) => ask(running, request)).catch(refusalOf);
       if (typeof answer !== 'string') {
@@ -43,7 +47,8 @@ async function answersOf(seed: number, settings: Partial<NodeSettings>): Promise
         for (const { key, modRevision } of answer.found ?? []) requests.saw(key, modRevision);
         if (request.type === 'grant') shared.leases.push(request.lease);
       }
-      // For a `time-to-live` response, record only the keys, because the remaining TTL depends on when the request was made.
+      // For a `time-to-live` response, record only the keys, because the remaining TTL depends on when the
+      // request was made.
       const reported = request.type === 'time-to-live' && typeof answer !== 'string' ? answer.keys : answer;
       answers.push(`${describeRequest(request)} → ${JSON.stringify(reported)}`);
     }

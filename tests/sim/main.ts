@@ -3,8 +3,8 @@ import { type SimulationResult, simulate } from './simulation.ts';
 import { TRACE_HEADER } from './trace.ts';
 
 /**
- * `--seed N` replays one seed and prints what happened. `--seeds 1-200` searches for one that fails, and prints a line for each. Exit
- * codes: 0 all seeds passed, 1 a check failed, 2 usage.
+ * `--seed N` replays one seed and prints what happened. `--seeds 1-200` searches for one that fails, and
+ * prints a line for each. Exit codes: 0 all seeds passed, 1 a check failed, 2 usage.
  */
 export async function main(argv: readonly string[]): Promise<void> {
   const flags = parseFlags(FLAGS, { argv, env: {}, envPrefix: 'SIM' });

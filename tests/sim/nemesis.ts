@@ -22,7 +22,10 @@ export interface NemesisWorld {
 /** Multiplies the crash rate for writes that start in the last few bytes of a disk sector. */
 const SPLIT_FACTOR = 30;
 
-/** A machine with a full disk crashes after this delay. The delay is short, because crashes during an election reveal the most bugs. */
+/**
+ * A machine with a full disk crashes after this delay. The delay is short, because crashes during an election
+ * reveal the most bugs.
+ */
 const FULL_DISK_MS = 20;
 
 /** Injects faults until it is stopped. The settings determine their kinds and frequency. */
@@ -37,7 +40,8 @@ export class Nemesis {
     Object.assign(network.behaviour, { lossRate, duplicationRate, delayRate, stallRate });
     for (const node of nodes) {
       node.disk.behaviour.onOperation = (_operation, splits) => {
-        // `splits` is true if a write starts in the last few bytes of a sector. That applies to one write in 64.
+        // `splits` is true if a write starts in the last few bytes of a sector. That applies to one write
+        // in 64.
         const rate = settings.crashAtIoRate * (splits ? SPLIT_FACTOR : 1);
         if (!this.#isOver && random.float() < rate) this.#crashSoon(node);
       };
@@ -72,13 +76,15 @@ export class Nemesis {
       onFault(node, `bit flipped in ${path}`);
     }
     onCrashed(node);
-    // If the node has no data, it has failed to join the cluster. Delay its restart, because an immediate attempt to join would be rejected
-    // again.
+    // If the node has no data, it has failed to join the cluster. Delay its restart, because an immediate
+    // attempt to join would be rejected again.
     if (this.#isOver) return operator.startAfter(node, node.hasData ? 0 : 300);
     operator.startAfter(node, 10 + random.int(random.float() < 0.2 ? 1500 : 300));
   }
 
-  /** Crashes the machine during a disk operation, either just before or just after the operation takes effect. */
+  /**
+   * Crashes the machine during a disk operation, either just before or just after the operation takes effect.
+   */
   #crashSoon(node: SimNode): void {
     const { timeline, random } = this.#world;
     const { run } = node;
@@ -199,8 +205,8 @@ export class Nemesis {
   }
 
   /**
-   * Replaces a machine's disk with an empty one. A retired machine is preferred over `chosen`, because it cannot restart until its disk is
-   * wiped.
+   * Replaces a machine's disk with an empty one. A retired machine is preferred over `chosen`, because it
+   * cannot restart until its disk is wiped.
    */
   #wipe(chosen: SimNode): void {
     const { nodes, onFault, operator, random } = this.#world;
@@ -214,7 +220,10 @@ export class Nemesis {
     if (random.float() < 0.3) for (const other of nodes) this.crash(other, 'crash with it');
   }
 
-  /** Isolates and pauses the leader, lets the others continue without it, and resumes it before it can learn that it was replaced. */
+  /**
+   * Isolates and pauses the leader, lets the others continue without it, and resumes it before it can learn
+   * that it was replaced.
+   */
   #isolateLeader(): void {
     const { nodes, random, timeline, network, settings, onFault } = this.#world;
     const leader = nodes.find(({ running }) => running?.member.leadership.isLeader === true);

@@ -20,14 +20,17 @@ const RETRY_MS = 200;
 const VOTERS_MIN = 2;
 
 /**
- * Simulates a careful administrator who adds, promotes, removes and replaces etcd members. It makes one change at a time, and only if the
- * members with intact data will still form a quorum.
+ * Simulates a careful administrator who adds, promotes, removes and replaces etcd members. It makes one
+ * change at a time, and only if the members with intact data will still form a quorum.
  */
 export class Operator {
   readonly #world: OperatorWorld;
   /** An earlier membership change may still be in progress until this time. */
   #busyUntilMs = 0;
-  /** True once a member has moved to another address, which makes the addresses in the original flags outdated. */
+  /**
+   * True once a member has moved to another address, which makes the addresses in the original flags
+   * outdated.
+   */
   #hasMoved = false;
   #moveCount = 0;
   #known: readonly MemberRecord[] = [];
@@ -50,10 +53,13 @@ export class Operator {
     return this.#world.nodes.filter((node) => node.urls.some((url) => urls.has(url)));
   }
 
-  /** Whether the cluster can afford to lose this machine's data: the other members with intact data must still form a quorum. */
+  /**
+   * Whether the cluster can afford to lose this machine's data: the other members with intact data must still
+   * form a quorum.
+   */
   canLose(machine: SimNode): boolean {
-    // All members must agree on the member list. Otherwise, wiping this machine could erase the only record that a membership change has
-    // completed.
+    // All members must agree on the member list. Otherwise, wiping this machine could erase the only record
+    // that a membership change has completed.
     if (this.#isBusy() || !this.#isAgreed()) return false;
     const { whole, voters } = this.#voters();
     const left = whole.filter((node) => node !== machine);
@@ -78,11 +84,15 @@ export class Operator {
     return 2 * whole.length > voters.length;
   }
 
-  /** Wipes a machine's disk and restarts the machine, either with its original flags or with the flags for joining an existing cluster. */
+  /**
+   * Wipes a machine's disk and restarts the machine, either with its original flags or with the flags for
+   * joining an existing cluster.
+   */
   wipe(machine: SimNode): void {
     machine.wipe();
-    // Choose at random between the join flags and the member's original flags, unless the original flags are outdated. They are outdated if
-    // an address has changed, or if the cluster began with a single member, whose flags list no other members.
+    // Choose at random between the join flags and the member's original flags, unless the original flags are
+    // outdated. They are outdated if an address has changed, or if the cluster began with a single member,
+    // whose flags list no other members.
     if (this.#world.isAlone || this.#hasMoved || this.#world.random.float() < 0.5)
       this.#joinRequests(machine);
     this.#rejoin(machine);
@@ -135,16 +145,17 @@ export class Operator {
   }
 
   /**
-   * Moves a machine to a new peer address. Both addresses work while the change is pending. If it is accepted, the machine restarts with
-   * only the new address. If it is rejected, only the old one remains. If the outcome stays unknown, the machine keeps both.
+   * Moves a machine to a new peer address. Both addresses work while the change is pending. If it is
+   * accepted, the machine restarts with only the new address. If it is rejected, only the old one remains. If
+   * the outcome stays unknown, the machine keeps both.
    */
   move(restart: (node: SimNode) => void): void {
     const { random, onAct } = this.#world;
     const { whole, voters } = this.#voters();
     const machine = whole[random.int(whole.length)];
     const chosen = this.members().find(({ raftId }) => raftId === machine?.id);
-    // Only change a member's peer URL if no voter has lost its data. A member without data rejoins through the URLs in its flags, and the
-    // change would make those URLs outdated.
+    // Only change a member's peer URL if no voter has lost its data. A member without data rejoins through
+    // the URLs in its flags, and the change would make those URLs outdated.
     if (machine === undefined || chosen === undefined || this.#isBusy() || whole.length < voters.length)
       return;
     const before = machine.urls;
@@ -173,7 +184,9 @@ export class Operator {
     this.#change(({ cluster }) => cluster.promote({ ID: Number.parseInt(chosen.raftId, 16) }));
   }
 
-  /** Repairs the cluster after faults: damaged machines are wiped and restarted, and learners are promoted. */
+  /**
+   * Repairs the cluster after faults: damaged machines are wiped and restarted, and learners are promoted.
+   */
   tend(): void {
     this.#busyUntilMs = 0;
     const retired = this.#world.nodes.find((node) => node.isRetired && !node.isOut);
@@ -200,8 +213,8 @@ export class Operator {
   }
 
   /**
-   * Sends a membership change to a random running voter. If no response arrives, `onAnswer` is not called, and the outcome counts as
-   * unknown for `UNKNOWN_FOR_MS`.
+   * Sends a membership change to a random running voter. If no response arrives, `onAnswer` is not called,
+   * and the outcome counts as unknown for `UNKNOWN_FOR_MS`.
    */
   #change(
     ask: (running: NonNullable<SimNode['running']>) => Promise<unknown>,
@@ -233,7 +246,10 @@ export class Operator {
     });
   }
 
-  /** Starts a machine with the join flags, after a request to add its member has succeeded or may have succeeded. */
+  /**
+   * Starts a machine with the join flags, after a request to add its member has succeeded or may have
+   * succeeded.
+   */
   #join(machine: SimNode): void {
     machine.wipe();
     machine.urls = [machine.url];

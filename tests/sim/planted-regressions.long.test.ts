@@ -3,7 +3,10 @@ import { after, describe, test } from 'node:test';
 import { SourceCopy } from './testing/planted.ts';
 import { REGRESSION_BUGS } from './testing/regression-bugs.ts';
 
-/** Checks the scenarios themselves: each has to fail if the bug that it is named after is planted into a copy of the sources. */
+/**
+ * Checks the scenarios themselves: each has to fail if the bug that it is named after is planted into a copy
+ * of the sources.
+ */
 describe('reintroduced etcd bugs are detected', () => {
   const nursery = new SourceCopy();
   after(() => nursery[Symbol.dispose]());

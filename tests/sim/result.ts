@@ -18,13 +18,15 @@ export interface SimulationResult {
   readonly leaderCount: number;
   readonly keysSearched: number;
   /**
-   * True if a crash left the cluster unrecoverable. This happens when only a retired machine still knows the member list, because a retired
-   * machine is not allowed to restart with its data.
+   * True if a crash left the cluster unrecoverable. This happens when only a retired machine still knows the
+   * member list, because a retired machine is not allowed to restart with its data.
    */
   readonly isLost: boolean;
 }
 
-/** Whether this is a disk error. A disk error makes the process exit, and the process may then be restarted. */
+/**
+ * Whether this is a disk error. A disk error makes the process exit, and the process may then be restarted.
+ */
 export function isDiskError(error: unknown): boolean {
   return error instanceof Error && 'code' in error && (error.code === 'EIO' || error.code === 'ENOSPC');
 }

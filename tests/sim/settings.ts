@@ -25,8 +25,8 @@ export const FAULTS = [
 export type Fault = (typeof FAULTS)[number];
 
 /**
- * The kinds of fault that a "plain" run injects. A plain run uses only simple requests and makes no membership changes, so each of these
- * faults occurs more often than in other runs.
+ * The kinds of fault that a "plain" run injects. A plain run uses only simple requests and makes no
+ * membership changes, so each of these faults occurs more often than in other runs.
  */
 const PLAIN_FAULTS: ReadonlySet<Fault> = new Set(FAULTS.slice(0, FAULTS.indexOf('stop')));
 
@@ -49,7 +49,10 @@ export interface Settings extends NodeSettings {
   readonly crashAtIoRate: number;
 }
 
-/** Chooses the settings of a run. Each seed gets its own mix of faults. Limits are kept small, so that the run reaches them. */
+/**
+ * Chooses the settings of a run. Each seed gets its own mix of faults. Limits are kept small, so that the run
+ * reaches them.
+ */
 export function settingsOf(random: Random): Settings {
   const pick = <T>(...choices: [T, ...T[]]): T => choices[random.int(choices.length)] ?? choices[0];
   const heartbeatMs = pick(20, 40, 60);

@@ -21,8 +21,8 @@ import { SimNode } from './world/sim-node.ts';
 import { type Happening, Timeline } from './world/timeline.ts';
 
 /**
- * The time limit for the cluster to recover after the faults stop, counted in election timeouts. It leaves time for elections, disk reads,
- * lease expiry and snapshots.
+ * The time limit for the cluster to recover after the faults stop, counted in election timeouts. It leaves
+ * time for elections, disk reads, lease expiry and snapshots.
  */
 const HEALING_ELECTIONS_MAX = 20;
 const RESTART_MS = 500;
@@ -37,8 +37,8 @@ const SPARE_COUNT = 2;
 export type { SimulationOptions, SimulationResult } from './result.ts';
 
 /**
- * Runs the simulation for one seed. It injects faults during `eventCount` events, heals the cluster, and then runs the final checks. Throws
- * `Violation` if a check fails.
+ * Runs the simulation for one seed. It injects faults during `eventCount` events, heals the cluster, and then
+ * runs the final checks. Throws `Violation` if a check fails.
  */
 export async function simulate(options: SimulationOptions): Promise<SimulationResult> {
   const simulation = new Simulation(options);
@@ -132,8 +132,8 @@ class Simulation {
   }
 
   /**
-   * Called for an unhandled promise rejection. A disk error crashes the simulated node, as it would crash a Node.js process. Any other
-   * rejection fails the simulation.
+   * Called for an unhandled promise rejection. A disk error crashes the simulated node, as it would crash a
+   * Node.js process. Any other rejection fails the simulation.
    */
   unhandled(reason: unknown): void {
     const node = this.#nodes.find(({ run }) => run === this.timeline.current);
@@ -179,7 +179,10 @@ class Simulation {
     return true;
   }
 
-  /** Liveness: without faults, all members soon agree, all requests are answered, and all watches are complete. */
+  /**
+   * Liveness: without faults, all members soon agree, all requests are answered, and all watches are
+   * complete.
+   */
   async #heal(): Promise<void> {
     this.#say('', 'HEAL', '');
     this.#isHealing = true;
@@ -277,8 +280,8 @@ class Simulation {
   }
 
   /**
-   * Checks that the responses that the clients received are consistent with each other. Returns the number of keys whose history could be
-   * checked for linearizability.
+   * Checks that the responses that the clients received are consistent with each other. Returns the number of
+   * keys whose history could be checked for linearizability.
    */
   #accounts(): number {
     for (const operation of this.#operations)
@@ -322,7 +325,8 @@ class Simulation {
       },
       onStartFailed: (node, error) => {
         if (isDiskError(error)) return this.#nemesis.crash(node, `start failed: ${textOf(error)}`);
-        // Retire a damaged machine even if it had not finished joining the cluster, because the startup error says to empty its disk.
+        // Retire a damaged machine even if it had not finished joining the cluster, because the startup error
+        // says to empty its disk.
         if (node.isDamaged) return this.#retire(node, error);
         if (!node.hasData) return this.#nemesis.crash(node, `is not admitted: ${textOf(error)}`);
         this.#fail(new Violation('start', `${node.name} does not start: ${textOf(error)}`));

@@ -3,8 +3,8 @@ import { killOften, pauseOften, breakNetwork } from './real/faults.ts';
 import { Trial } from './real/trial.ts';
 
 /**
- * Runs real processes under load for hours. The run is divided into rounds, called chapters. Each chapter kills members, sometimes also
- * pauses them and breaks the network, and ends with the checks.
+ * Runs real processes under load for hours. The run is divided into rounds, called chapters. Each chapter
+ * kills members, sometimes also pauses them and breaks the network, and ends with the checks.
  *
  * Exit codes: 0 if all chapters passed, 1 if a check failed, 2 for a usage error.
  */

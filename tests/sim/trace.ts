@@ -10,7 +10,10 @@ export interface TraceLine extends Happening {
 
 export const TRACE_HEADER = columns('time ms', 'node', 'event', 'role', 'term', 'commit', 'note');
 
-/** Records every simulation event as a line with fixed columns. The hash of all lines identifies the run (SIM-1). */
+/**
+ * Records every simulation event as a line with fixed columns. The hash of all lines identifies the run
+ * (SIM-1).
+ */
 export class Trace {
   readonly #hash = createHash('sha256');
   readonly #onLine: ((line: string, event: string) => void) | undefined;

@@ -87,7 +87,9 @@ export class AgingLab extends TestLab {
       if (!existsSync(`/proc/${path.split('_').at(-1)}`)) rmSync(path, { force: true });
   }
 
-  /** The file is overwritten in place with text of one length, so that no process reads it while it is empty. */
+  /**
+   * The file is overwritten in place with text of one length, so that no process reads it while it is empty.
+   */
   #write(flag: 'w' | 'r+'): void {
     const offset = `${this.#offset < 0 ? '-' : '+'}${Math.abs(this.#offset)}`;
     const line = this.#speed === undefined ? offset : `${offset} x${this.#speed}`;

@@ -4,7 +4,10 @@ import type { Browser, Page } from 'playwright-core';
 
 const NAMES = ['chromium', 'chromium-browser', 'google-chrome', 'google-chrome-stable'];
 
-/** Returns the path of a Chromium-based browser: `$KUBELAB_BROWSER`, or the first one on PATH. Returns undefined if there is none. */
+/**
+ * Returns the path of a Chromium-based browser: `$KUBELAB_BROWSER`, or the first one on PATH. Returns
+ * undefined if there is none.
+ */
 export function findBrowser(): string | undefined {
   const given = process.env.KUBELAB_BROWSER;
   if (given !== undefined) return existsSync(given) ? given : undefined;
@@ -13,19 +16,20 @@ export function findBrowser(): string | undefined {
 }
 
 /**
- * Launches Chromium. When running as root, this disables Chromium's sandbox, because the sandbox does not work for root. The browser only
- * opens the lab's dashboard.
+ * Launches Chromium. When running as root, this disables Chromium's sandbox, because the sandbox does not
+ * work for root. The browser only opens the lab's dashboard.
  */
 export async function launchBrowser(executablePath: string): Promise<Browser> {
   const { chromium } = await import('playwright-core');
   const args = process.getuid?.() === 0 ? ['--no-sandbox'] : [];
-  // Playwright's signal handlers would keep the test running. Chromium exits by itself when this process does.
+  // Playwright's signal handlers would keep the test running. Chromium exits by itself when this process
+  // does.
   return chromium.launch({ executablePath, args, handleSIGTERM: false, handleSIGHUP: false });
 }
 
 /**
- * Opens the dashboard URL that the CLI printed, and waits until a node is shown. The timeout is long because the dashboard is built on
- * first use.
+ * Opens the dashboard URL that the CLI printed, and waits until a node is shown. The timeout is long because
+ * the dashboard is built on first use.
  */
 export async function openPage(
   browser: Browser,
@@ -38,7 +42,9 @@ export async function openPage(
   return page;
 }
 
-/** Switches the dashboard to a token's user, or back to the administrator, and waits until it has reloaded. */
+/**
+ * Switches the dashboard to a token's user, or back to the administrator, and waits until it has reloaded.
+ */
 export async function signIn(page: Page, token: string | undefined): Promise<void> {
   const reloaded = page.waitForEvent('load');
   await page.getByLabel('Current user').click();

@@ -8,8 +8,9 @@ import { eventually } from '@kubelab/component-base/testing';
 import { execute, must, type TestLab } from './lab.ts';
 
 /**
- * Tests with common client programs: the Python, Ruby and Ansible libraries, kpt, and an operator written with the JavaScript client. kpt
- * is in neither Debian nor npm, so it is only tested where it is already installed.
+ * Tests with common client programs: the Python, Ruby and Ansible libraries, kpt, and an operator written
+ * with the JavaScript client. kpt is in neither Debian nor npm, so it is only tested where it is already
+ * installed.
  */
 const SITES = {
   apiVersion: 'apiextensions.k8s.io/v1',
@@ -259,7 +260,10 @@ export class Operator {
     await ended;
   }
 
-  /** Deletes the custom resource, and checks that the operator's finalizer has removed the ConfigMap that belongs to it. */
+  /**
+   * Deletes the custom resource, and checks that the operator's finalizer has removed the ConfigMap that
+   * belongs to it.
+   */
   async cleansUp(): Promise<void> {
     await this.#lab.kubectlOk(['delete', 'site', 'one', '--timeout=90s']);
     const page = await this.#lab.kubectl(['get', 'configmap', 'site-one']);

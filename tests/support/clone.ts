@@ -27,8 +27,8 @@ export async function writeFreshClone(folder: string, lineEnd: '\n' | '\r\n' = '
 }
 
 /**
- * Adds the settings that a clone needs in order to build on this machine: the base image, private CAs and the npm registry. A user would
- * add these by hand.
+ * Adds the settings that a clone needs in order to build on this machine: the base image, private CAs and the
+ * npm registry. A user would add these by hand.
  */
 export async function addCompanyFiles(folder: string): Promise<void> {
   const { npmrc, authorities } = await readNpmSettings();

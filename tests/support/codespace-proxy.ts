@@ -10,8 +10,8 @@ const closed = harmless('the browser sees the closed connection');
 
 /**
  * Simulates the port forwarding of GitHub Codespaces on loopback: `https://class-PORT.DOMAIN` leads to that
- * port. Host becomes `localhost:PORT`, and so does an Origin that is the forwarded URL's own. Every other host
- * name serves an empty page.
+ * port. Host becomes `localhost:PORT`, and so does an Origin that is the forwarded URL's own. Every other
+ * host name serves an empty page.
  */
 export async function startCodespaceProxy() {
   const server = createServer(await servingCertificate());

@@ -28,8 +28,8 @@ const LINES: readonly (readonly [typed: string, args: readonly string[]])[] = [
 ];
 
 /**
- * A stand-in for the `kubelab` command. It forwards `kubelab completion` calls to the real command. For any other call, it only records the
- * arguments.
+ * A stand-in for the `kubelab` command. It forwards `kubelab completion` calls to the real command. For any
+ * other call, it only records the arguments.
  */
 const RECORDER = `#!/bin/sh
 [ "$1" != completion ] || exec "$REAL_KUBELAB" "$@"

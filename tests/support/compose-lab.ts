@@ -23,7 +23,10 @@ export async function buildComposeImage(): Promise<void> {
   must('the build', await execute(process.execPath, build, { timeoutMs: COMMAND_MS }));
 }
 
-/** A folder with `docker-compose.yml`, whose commands are typed as the manual shows them. The image must exist. */
+/**
+ * A folder with `docker-compose.yml`, whose commands are typed as the manual shows them. The image must
+ * exist.
+ */
 export class ComposeLab {
   readonly folder = mkdtempSync(join(tmpdir(), 'kubelab-compose-'));
   readonly project = ownName('kubelabcompose');

@@ -28,8 +28,8 @@ export async function visitPage(address: string) {
 }
 
 /**
- * Tests the dashboard's actions on one component, and undoes each action. Returns a function that performs another action on that
- * component.
+ * Tests the dashboard's actions on one component, and undoes each action. Returns a function that performs
+ * another action on that component.
  */
 export async function checkControl(
   address: string,

@@ -6,14 +6,17 @@ const AT_ONCE = 16;
 const WORKLOADS = 20;
 
 export interface Crowd {
-  /** Changes the status of this many pods per second, as kubelets would, until the returned function is called. */
+  /**
+   * Changes the status of this many pods per second, as kubelets would, until the returned function is
+   * called.
+   */
   stir(podsPerSecond: number, among?: number): () => void;
   close(): void;
 }
 
 /**
- * Creates Ready nodes and pods that exist only as API objects, so a test can have more of them than the machine could run. The controller
- * managers must be stopped first, because the nodes have no Leases.
+ * Creates Ready nodes and pods that exist only as API objects, so a test can have more of them than the
+ * machine could run. The controller managers must be stopped first, because the nodes have no Leases.
  */
 export async function crowd(kubeconfig: string, nodes: number, pods: number): Promise<Crowd> {
   const client = createClient(await loadKubeconfig(kubeconfig, { userAgent: 'crowd' }), {

@@ -100,7 +100,8 @@ export const OF_THE_API = {
       webhooks,
     });
   },
-  // Deleting the ClusterRoleBindings may fail partway, because the administrator loses access once its own binding is deleted.
+  // Deleting the ClusterRoleBindings may fail partway, because the administrator loses access once its own
+  // binding is deleted.
   'RBAC wiped': (lab) =>
     lab
       .ask('DELETE', `${RBAC}/clusterroles`)

@@ -76,7 +76,9 @@ export class DashboardLab extends TestLab {
     return page;
   }
 
-  /** Sends a request as the administrator. A PATCH is a merge patch. Returns undefined if nothing is found. */
+  /**
+   * Sends a request as the administrator. A PATCH is a merge patch. Returns undefined if nothing is found.
+   */
   async api<T = ApiObject>(method: string, path: string, body?: object): Promise<T | undefined> {
     const { server, agent } = this.#api ?? {};
     const headers = { 'content-type': `application/${method === 'PATCH' ? 'merge-patch+' : ''}json` };

@@ -15,8 +15,8 @@ export interface DebianImage {
 }
 
 /**
- * Writes an image with Debian packages as a `docker save` archive, without an engine or a registry. The packages are downloaded by this
- * machine's apt and unpacked, not installed.
+ * Writes an image with Debian packages as a `docker save` archive, without an engine or a registry. The
+ * packages are downloaded by this machine's apt and unpacked, not installed.
  */
 export async function writeDebianImage(path: string, image: DebianImage): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-image-'));
@@ -25,7 +25,8 @@ export async function writeDebianImage(path: string, image: DebianImage): Promis
   try {
     const [cache, root] = [join(folder, 'cache'), join(folder, 'root')];
     await mkdir(join(cache, 'partial'), { recursive: true });
-    // Use an empty status file, so that apt also includes dependencies that are already installed on this machine.
+    // Use an empty status file, so that apt also includes dependencies that are already installed on this
+    // machine.
     const settings = [
       'Dir::State::status=/dev/null',
       `Dir::Cache::archives=${cache}`,

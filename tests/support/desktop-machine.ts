@@ -1,7 +1,8 @@
 /**
- * The two processes of a simulated Docker Desktop (desktop.ts). `laptop HOME UID STATE` runs in the user's network namespace, and starts
- * `engine HOME UID STATE` in the namespaces that stand for the virtual machine. The laptop accepts connections to the engine's socket and to
- * published ports, and passes their file descriptors to the engine's side, which connects them to their destination.
+ * The two processes of a simulated Docker Desktop (desktop.ts). `laptop HOME UID STATE` runs in the user's
+ * network namespace, and starts `engine HOME UID STATE` in the namespaces that stand for the virtual machine.
+ * The laptop accepts connections to the engine's socket and to published ports, and passes their file
+ * descriptors to the engine's side, which connects them to their destination.
  */
 import { execFileSync, spawn } from 'node:child_process';
 import { chownSync, mkdirSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
@@ -44,7 +45,8 @@ function laptop(): void {
 }
 
 function engine(): void {
-  // The engine gets its own /run and temporary folder. Of the user's files it sees only the home folder, where it cannot change owners.
+  // The engine gets its own /run and temporary folder. Of the user's files it sees only the home folder,
+  // where it cannot change owners.
   run('mount', '-t', 'tmpfs', 'run', '/run');
   for (const folder of ['/run/data', '/run/home']) mkdirSync(folder);
   run('mount', '--bind', join(state, 'data'), '/run/data');
@@ -76,7 +78,10 @@ function engine(): void {
   setInterval(() => process.send?.(listeningPorts()), POLL_MS);
 }
 
-/** Returns the ports that accept connections on 127.0.0.1. The engine listens on each port that a container publishes. */
+/**
+ * Returns the ports that accept connections on 127.0.0.1. The engine listens on each port that a container
+ * publishes.
+ */
 function listeningPorts(): number[] {
   const rows = readFileSync('/proc/net/tcp', 'utf8').matchAll(
     /: (?:0100007F|00000000):(\w{4}) 0{8}:0000 0A /g,

@@ -19,8 +19,9 @@ export async function desktopUnavailable(): Promise<string | false> {
 }
 
 /**
- * A laptop with Docker Desktop, simulated with namespaces. The user has no root and no route to any container. The engine shares only the
- * home folder, and its published ports appear on the user's 127.0.0.1. Neither side has a route to this machine's network.
+ * A laptop with Docker Desktop, simulated with namespaces. The user has no root and no route to any
+ * container. The engine shares only the home folder, and its published ports appear on the user's 127.0.0.1.
+ * Neither side has a route to this machine's network.
  */
 export class Desktop {
   readonly user = new TestUser();
@@ -62,7 +63,10 @@ export class Desktop {
     );
   }
 
-  /** Returns the command that runs a shell command as the user, in the user's checkout and with none of this process's environment. */
+  /**
+   * Returns the command that runs a shell command as the user, in the user's checkout and with none of this
+   * process's environment.
+   */
   command(line: string): [string, string[]] {
     const { home, uid, checkout } = this.user;
     const network = `--net=/proc/${this.#laptop?.pid}/ns/net`;

@@ -50,8 +50,8 @@ export const FAMILIES = [
 ];
 
 /**
- * Starts the lab with this IP family, and checks that pods reach a Service at each of its addresses and that DNS returns all of them. Then
- * checks that a Gateway and an Ingress have a working address in each family.
+ * Starts the lab with this IP family, and checks that pods reach a Service at each of its addresses and that
+ * DNS returns all of them. Then checks that a Gateway and an Ingress have a working address in each family.
  */
 export async function checkIpFamily(
   lab: TestLab,

@@ -50,7 +50,10 @@ async function follow(lab: EditedLab, { language, text, path }: Block): Promise<
   return must(text, await execute('sh', ['-ec', `cd "$0"\n${script}`, lab.checkout], options));
 }
 
-/** Attaches to the inspector, lets the program start, and returns the file and line of the breakpoint that it hits. */
+/**
+ * Attaches to the inspector, lets the program start, and returns the file and line of the breakpoint that it
+ * hits.
+ */
 async function breakAt(port: string, path: string, lineNumber: number): Promise<string> {
   const [target] = (await (await fetch(`http://127.0.0.1:${port}/json/list`)).json()) as {
     webSocketDebuggerUrl: string;

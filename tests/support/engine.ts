@@ -35,8 +35,8 @@ export async function engineUnavailable(): Promise<string | false> {
 }
 
 /**
- * Like `engineUnavailable`, but first waits until no other test file uses the engine. Test files must take turns because they share image
- * tags, volumes, the ports in `docker-compose.yml` and the engine's bridge.
+ * Like `engineUnavailable`, but first waits until no other test file uses the engine. Test files must take
+ * turns because they share image tags, volumes, the ports in `docker-compose.yml` and the engine's bridge.
  */
 export async function reserveEngine(): Promise<string | false> {
   await waitForTurn('engine');
@@ -44,8 +44,8 @@ export async function reserveEngine(): Promise<string | false> {
 }
 
 /**
- * Starts a Docker engine unless one is running, and sets `DOCKER_HOST` for this process and its children. The returned function stops that
- * engine and restores the machine's previous state.
+ * Starts a Docker engine unless one is running, and sets `DOCKER_HOST` for this process and its children. The
+ * returned function stops that engine and restores the machine's previous state.
  */
 export async function startEngine(): Promise<() => Promise<void>> {
   if (await runs('docker', ['version'])) return () => Promise.resolve();
@@ -98,8 +98,8 @@ export async function stopOwnEngine({ folder, pid, hadBridge, forward, firewall 
 }
 
 /**
- * Returns the dockerd flags. dockerd manages its own firewall rules, as it does on users' machines. All engines of one test run share their
- * images and build cache, in the folder that `KUBELAB_TEST_IMAGES` names.
+ * Returns the dockerd flags. dockerd manages its own firewall rules, as it does on users' machines. All
+ * engines of one test run share their images and build cache, in the folder that `KUBELAB_TEST_IMAGES` names.
  */
 function daemonFlags(folder: string): string[] {
   return [
@@ -113,8 +113,8 @@ function daemonFlags(folder: string): string[] {
 /**
  * Returns a reason to skip checking that `down` removed the network, or false if there is none.
  *
- * Docker 20.10 sometimes miscounts a network's containers when several of them start or stop at once (moby/moby#43286). It then refuses to
- * remove the empty network until the engine is restarted.
+ * Docker 20.10 sometimes miscounts a network's containers when several of them start or stop at once
+ * (moby/moby#43286). It then refuses to remove the empty network until the engine is restarted.
  */
 export async function engineMiscounted(network: string): Promise<string | false> {
   const inside = await execute('docker', ['network', 'inspect', '--format', '{{len .Containers}}', network]);
@@ -125,7 +125,9 @@ export async function engineMiscounted(network: string): Promise<string | false>
   );
 }
 
-/** Removes the containers that a failed test has left behind, because the next engine would start them again. */
+/**
+ * Removes the containers that a failed test has left behind, because the next engine would start them again.
+ */
 async function removeContainers(): Promise<void> {
   const list = async (...words: string[]) =>
     (await execute('docker', [...words, '--quiet'])).stdout.split('\n').filter(Boolean);
@@ -139,8 +141,8 @@ async function saveFirewall(): Promise<string> {
 }
 
 /**
- * Removes the iptables chains and the DROP policy that the engine leaves behind. Rules that other programs have added in the meantime are
- * kept.
+ * Removes the iptables chains and the DROP policy that the engine leaves behind. Rules that other programs
+ * have added in the meantime are kept.
  */
 async function restoreFirewall(before: string): Promise<void> {
   if (before.includes(':DOCKER ')) return;

@@ -28,8 +28,8 @@ export async function servingCertificate(): Promise<KeyPair & { readonly ca: str
 }
 
 /**
- * Starts the etcd and API server binaries in `assets` with the same files, flags and checks as controller-runtime's envtest. Set
- * `isUpstream` if they are the real etcd and kube-apiserver.
+ * Starts the etcd and API server binaries in `assets` with the same files, flags and checks as
+ * controller-runtime's envtest. Set `isUpstream` if they are the real etcd and kube-apiserver.
  */
 export async function startEnvtest(
   t: TestContext,
@@ -126,7 +126,10 @@ export async function startEnvtest(
   };
 }
 
-/** Sends an unauthenticated GET request without verifying the server's certificate, and returns the status code. */
+/**
+ * Sends an unauthenticated GET request without verifying the server's certificate, and returns the status
+ * code.
+ */
 function statusOf(url: string): Promise<number | undefined> {
   const get = url.startsWith('https:') ? getHttps : getHttp;
   return new Promise((resolve, reject) => {

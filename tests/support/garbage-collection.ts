@@ -3,8 +3,8 @@ import type { TestLab } from './lab.ts';
 const WAIT = '--timeout=60s';
 
 /**
- * Defines a kind in a new API group, which the garbage collector must begin to watch. Then checks that deleting
- * an object of that kind deletes its dependent, in the background and in the foreground.
+ * Defines a kind in a new API group, which the garbage collector must begin to watch. Then checks that
+ * deleting an object of that kind deletes its dependent, in the background and in the foreground.
  */
 export async function checkGarbageCollection(lab: TestLab, namespace: string): Promise<void> {
   const group = `${namespace}.example.test`;

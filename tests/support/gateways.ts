@@ -2,7 +2,10 @@ import { get, type RequestOptions } from 'node:http';
 import { eventually } from '@kubelab/component-base/testing';
 import type { TestLab } from './lab.ts';
 
-/** Returns a Gateway with HTTP listeners on these ports, and a route that sends every request to port 80 of a Service. */
+/**
+ * Returns a Gateway with HTTP listeners on these ports, and a route that sends every request to port 80 of a
+ * Service.
+ */
 export const gatewayFor = (name: string, service: string, ports: readonly number[] = [80]) => `
 apiVersion: gateway.networking.k8s.io/v1
 kind: Gateway
@@ -29,7 +32,10 @@ export function addressesOf(lab: TestLab, object: string): Promise<string[]> {
   return eventually(`${object} has an address`, read, 60_000);
 }
 
-/** Requests the test image's page, which starts with the name of the pod. Returns the status code or the error if that fails. */
+/**
+ * Requests the test image's page, which starts with the name of the pod. Returns the status code or the error
+ * if that fails.
+ */
 export function askFromHost(host: string, port = 80, more: RequestOptions = {}): Promise<string> {
   return new Promise((resolve) => {
     get(
@@ -43,7 +49,10 @@ export function askFromHost(host: string, port = 80, more: RequestOptions = {}):
   });
 }
 
-/** Waits until a pod of `deployment` answers at the address, both to the host and to a pod of the Deployment `web`. */
+/**
+ * Waits until a pod of `deployment` answers at the address, both to the host and to a pod of the Deployment
+ * `web`.
+ */
 export async function checkAnswers(
   lab: TestLab,
   deployment: string,

@@ -8,7 +8,9 @@ interface ClaimRequest {
   readonly claims: readonly { readonly uid: string; readonly name: string }[];
 }
 
-/** The node plugin of a dynamic resource allocation driver. It prepares the same fake device for every claim. */
+/**
+ * The node plugin of a dynamic resource allocation driver. It prepares the same fake device for every claim.
+ */
 export class GpuDriver {
   readonly prepared = new Set<string>();
   readonly #server = new GrpcServer();

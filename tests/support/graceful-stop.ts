@@ -4,8 +4,8 @@ import type { TestLab } from './lab.ts';
 import { TEST_IMAGE } from './test-image.ts';
 
 /**
- * Creates a pod that logs its preStop hook and SIGTERM, and then exits with 0. Call the result once the lab has
- * stopped and started. It checks that both happened and that the pod runs again, and deletes the pod.
+ * Creates a pod that logs its preStop hook and SIGTERM, and then exits with 0. Call the result once the lab
+ * has stopped and started. It checks that both happened and that the pod runs again, and deletes the pod.
  */
 export async function watchGracefulStop(lab: TestLab): Promise<() => Promise<void>> {
   const kubectl = (...words: string[]) => lab.kubectlOk(['-n', 'kube-public', ...words]);

@@ -23,7 +23,9 @@ interface Item {
   readonly endpoints?: readonly object[] | null;
 }
 
-/** Returns the namespaces that have pods and only healthy objects. There are none unless every node is Ready. */
+/**
+ * Returns the namespaces that have pods and only healthy objects. There are none unless every node is Ready.
+ */
 export function healthyNamespaces(items: readonly Item[]): Set<string> {
   const failing = new Set(
     items.filter((item) => !isHealthy(item, items)).map(({ metadata }) => metadata.namespace),

@@ -1,4 +1,7 @@
-/** `live-memory.ts` preloads this module into each process of a lab. Processes that have not loaded it ignore SIGWINCH. */
+/**
+ * `live-memory.ts` preloads this module into each process of a lab. Processes that have not loaded it ignore
+ * SIGWINCH.
+ */
 import { renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setImmediate as nextTurn } from 'node:timers/promises';
@@ -7,7 +10,8 @@ import type { LiveMemory } from './live-memory.ts';
 
 /** Runs the garbage collector, and writes the memory that is still in use to a file. */
 async function report(folder: string): Promise<void> {
-  // Collect garbage several times, because Buffers are only freed after the collection that finds them unreachable.
+  // Collect garbage several times, because Buffers are only freed after the collection that finds them
+  // unreachable.
   for (let round = 0; round < 3; round++) await nextTurn(gc?.());
 
   const { heapUsed, external } = process.memoryUsage();

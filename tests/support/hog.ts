@@ -1,10 +1,16 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 
-/** The lab under test and the busy-looping processes share this core, so that the rest of the machine stays usable. */
+/**
+ * The lab under test and the busy-looping processes share this core, so that the rest of the machine stays
+ * usable.
+ */
 const CORE = String(availableParallelism() - 1);
 
-/** A command prefix that pins a command and its children to one core. Empty if the system does not support pinning. */
+/**
+ * A command prefix that pins a command and its children to one core. Empty if the system does not support
+ * pinning.
+ */
 export const onOneCore: readonly string[] = process.platform === 'linux' ? ['taskset', '-c', CORE] : [];
 
 export const BUSY = 'const until = Date.now() + Number(process.argv[1]); while (Date.now() < until);';
@@ -19,9 +25,9 @@ export function startHog(processes: number, forMs: number): { stop(): void } {
 }
 
 /**
- * Keeps all cores and the disk busy for at most `forMs`, with loops and with writers that sync files in `folder`.
- * Each has its own session, because Linux may give all processes of a session a single share of the CPU.
- * They run in `cgroup`, if that folder is given.
+ * Keeps all cores and the disk busy for at most `forMs`, with loops and with writers that sync files in
+ * `folder`. Each has its own session, because Linux may give all processes of a session a single share of the
+ * CPU. They run in `cgroup`, if that folder is given.
  */
 export function loadMachine(
   loops: number,

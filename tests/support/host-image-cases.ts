@@ -1,4 +1,7 @@
-/** The cases that `host-images.long.test.ts` runs in its sandbox. Arguments: Docker's prefix, then flags for `up`. */
+/**
+ * The cases that `host-images.long.test.ts` runs in its sandbox. Arguments: Docker's prefix, then flags for
+ * `up`.
+ */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { mkdir, readdir, writeFile } from 'node:fs/promises';

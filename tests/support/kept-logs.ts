@@ -15,13 +15,17 @@ const TIMEOUT_MS = 180_000;
 
 /** Whether a test in this process has failed so far. The exit code is not known until the end. */
 let hasFailed = false;
-// Only register the hook in test files. Scripts use labs too, and registering a hook would start the test runner in them.
+// Only register the hook in test files. Scripts use labs too, and registering a hook would start the test
+// runner in them.
 if (process.argv[1]?.endsWith('.test.ts') === true)
   afterEach((t) => {
     hasFailed ||= 'error' in t && Boolean(t.error);
   });
 
-/** Creates a folder for the logs of a lab that is about to be removed. It is kept, and its path printed, only if a test fails. */
+/**
+ * Creates a folder for the logs of a lab that is about to be removed. It is kept, and its path printed, only
+ * if a test fails.
+ */
 export function folderForLogs(lab: string): string {
   const folder = mkdtempSync(join(tmpdir(), `kubelab-logs-${lab}-`));
   process.once('exit', (code) => {
@@ -38,9 +42,10 @@ export function folderForLogs(lab: string): string {
 /**
  * Saves a lab's logs and a recording in a folder that is only kept if a test fails.
  *
- * Recording every lab would slow down every run. However, the recording cannot simply be skipped, because a test can still fail after it
- * has removed its lab. For a lab of local processes, this function therefore hard-links the lab's files, and the recording is made at exit
- * if a test has failed. A container lab must be recorded immediately, while its containers exist.
+ * Recording every lab would slow down every run. However, the recording cannot simply be skipped, because a
+ * test can still fail after it has removed its lab. For a lab of local processes, this function therefore
+ * hard-links the lab's files, and the recording is made at exit if a test has failed. A container lab must be
+ * recorded immediately, while its containers exist.
  */
 export async function keepForFailure(lab: EndingLab): Promise<void> {
   if (!existsSync(lab.folder)) return;

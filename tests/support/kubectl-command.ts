@@ -12,8 +12,8 @@ import { execute, must, ROOT, type TestLab } from './lab.ts';
 const MAIN = join(ROOT, 'packages/cli/src/main.ts');
 
 /**
- * Simulates a machine that has only `programs` and an empty cache, for running `kubelab kubectl`. `mirror` replaces the Kubernetes download
- * site.
+ * Simulates a machine that has only `programs` and an empty cache, for running `kubelab kubectl`. `mirror`
+ * replaces the Kubernetes download site.
  */
 export async function onBareMachine(lab: TestLab, programs: readonly string[], mirror: string) {
   const folder = await mkdtemp(join(lab.home, 'machine-'));
@@ -34,7 +34,10 @@ export async function onBareMachine(lab: TestLab, programs: readonly string[], m
   };
 }
 
-/** Checks that an installed kubectl receives its files and standard input, and that its exit code is propagated. */
+/**
+ * Checks that an installed kubectl receives its files and standard input, and that its exit code is
+ * propagated.
+ */
 export async function checkInstalledKubectl(lab: TestLab): Promise<void> {
   const map = (name: string) => JSON.stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name } });
   const file = join(lab.home, 'a map.json');
@@ -49,7 +52,10 @@ export async function checkInstalledKubectl(lab: TestLab): Promise<void> {
   assert.match(gone.stderr, /configmaps "none" not found/);
 }
 
-/** Checks that kubectl is downloaded only with consent and only once, and that a corrupt download is discarded. */
+/**
+ * Checks that kubectl is downloaded only with consent and only once, and that a corrupt download is
+ * discarded.
+ */
 export async function checkFetchedKubectl(lab: TestLab): Promise<void> {
   const program = '#!/bin/sh\necho "$KUBECONFIG $*"\n[ "$1" = wait ] && read -r line\nexit 7\n';
   const asked: string[] = [];
@@ -86,7 +92,10 @@ export async function checkFetchedKubectl(lab: TestLab): Promise<void> {
   }
 }
 
-/** Checks that in a lab that runs in containers, `kubelab kubectl` uses the kubectl binary from the image and downloads nothing. */
+/**
+ * Checks that in a lab that runs in containers, `kubelab kubectl` uses the kubectl binary from the image and
+ * downloads nothing.
+ */
 export async function checkKubectlOfImage(lab: TestLab): Promise<void> {
   const machine = await onBareMachine(lab, ['docker'], 'file:///no-mirror');
   const names = must('kubelab kubectl', await machine.run(['get', 'nodes', '-o', 'name']));

@@ -48,8 +48,8 @@ export function execute(
 }
 
 /**
- * Returns a lab name that is unique to this process. Namespaces, cgroups and containers are named after their lab, and other tests may run
- * concurrently.
+ * Returns a lab name that is unique to this process. Namespaces, cgroups and containers are named after their
+ * lab, and other tests may run concurrently.
  */
 export function ownName(name: string): string {
   return `${name}-${process.pid.toString(36).padStart(5, '0')}`;
@@ -60,7 +60,10 @@ export class TestLab {
   readonly name: string;
   readonly home: string;
   kubectlPath = 'kubectl';
-  /** Set this if the tests leave a fault that the status of pods and Services does not show, such as a wrong Ingress. */
+  /**
+   * Set this if the tests leave a fault that the status of pods and Services does not show, such as a wrong
+   * Ingress.
+   */
   leavesFaults = false;
   /** The checkout whose `kubelab` runs the commands. */
   checkout = ROOT;
@@ -123,8 +126,8 @@ export class TestLab {
   }
 
   /**
-   * Removes the lab. Fails afterwards if `kubelab why` had raised an alarm about a healthy application in it. If
-   * `down` fails, so does this method, and the lab's folder is kept.
+   * Removes the lab. Fails afterwards if `kubelab why` had raised an alarm about a healthy application in it.
+   * If `down` fails, so does this method, and the lab's folder is kept.
    */
   async remove(): Promise<void> {
     if (!existsSync(this.home)) return;
@@ -159,7 +162,10 @@ export function must(what: string, { code, stdout, stderr }: Outcome): string {
 
 const SDK_FOLDERS = ['/usr/lib/google-cloud-sdk/bin', '/google-cloud-sdk/bin', '/opt/google-cloud-sdk/bin'];
 
-/** Returns the paths of the installed kubectl binaries for these minor versions, keyed by version. Set `KUBECTL` to add another binary. */
+/**
+ * Returns the paths of the installed kubectl binaries for these minor versions, keyed by version. Set
+ * `KUBECTL` to add another binary.
+ */
 export function installedKubectls(versions: readonly string[]): Map<string, string> {
   const found = new Map<string, string>();
   for (const version of versions) {
@@ -177,7 +183,7 @@ export function installedKubectls(versions: readonly string[]): Map<string, stri
 }
 
 /**
- * The timeout for a node to become NotReady. It is generous, because the node monitor grace period is extended while the machine is busy.
- * How long it really takes is measured by the benchmark.
+ * The timeout for a node to become NotReady. It is generous, because the node monitor grace period is
+ * extended while the machine is busy. How long it really takes is measured by the benchmark.
  */
 export const NOT_READY_MS_MAX = 60_000;

@@ -3,7 +3,10 @@ import { stripVTControlCharacters } from 'node:util';
 import { eventually } from '@kubelab/component-base/testing';
 import { visitPage } from './control.ts';
 
-/** The timeout for one command. `kubelab demo` only returns after a request has passed through its Ingress, frontend and counter. */
+/**
+ * The timeout for one command. `kubelab demo` only returns after a request has passed through its Ingress,
+ * frontend and counter.
+ */
 export const WAIT_MS = 400_000;
 
 /** Starts a light lab with real nodes, and checks that the demo runs before and after a node is killed. */

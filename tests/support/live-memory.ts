@@ -1,6 +1,6 @@
 /**
- * Measures the memory that a lab's processes still use after a garbage collection. The resident set size cannot
- * show a small leak, because it also counts garbage and free heap space.
+ * Measures the memory that a lab's processes still use after a garbage collection. The resident set size
+ * cannot show a small leak, because it also counts garbage and free heap space.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import { readFile, rm } from 'node:fs/promises';
@@ -31,7 +31,10 @@ export async function liveMemoryOf(pid: number, folder: string): Promise<LiveMem
   return memory;
 }
 
-/** On Linux, a process on a node has its own view of the file system, and another ID in the node's PID namespace. */
+/**
+ * On Linux, a process on a node has its own view of the file system, and another ID in the node's PID
+ * namespace.
+ */
 async function reportPathOf(pid: number, folder: string): Promise<string> {
   if (process.platform !== 'linux') return join(folder, `heap-${pid}`);
 

@@ -22,12 +22,17 @@ const expected = [/"apply request took too long"/];
 /** The commands that restarted components without an entry in the fault log, by the lab's folder. */
 const restarts = new Map<string, Disturbance[]>();
 
-/** Declares that this test file provokes the warnings whose log lines match. Each line starts with its member's name. */
+/**
+ * Declares that this test file provokes the warnings whose log lines match. Each line starts with its
+ * member's name.
+ */
 export function expectWarnings(...patterns: RegExp[]): void {
   expected.push(...patterns);
 }
 
-/** Records that the lab's components may restart now, so that the warnings of several starts do not add up. */
+/**
+ * Records that the lab's components may restart now, so that the warnings of several starts do not add up.
+ */
 export function noteRestart(folder: string): void {
   restarts.set(folder, [...(restarts.get(folder) ?? []), { atMs: Date.now(), operation: 'up', members: [] }]);
 }
@@ -52,7 +57,10 @@ export async function noteRepeatedWarnings(log: string, folder: string): Promise
   note(await unexpectedIn(log, folder));
 }
 
-/** Searches the logs of the lab in this folder. Call it before the lab is removed. Logs that cannot be read are skipped. */
+/**
+ * Searches the logs of the lab in this folder. Call it before the lab is removed. Logs that cannot be read
+ * are skipped.
+ */
 export async function searchLabLogs(folder: string): Promise<void> {
   const { files, isolated } = await readLogs(folder);
   noteLoggedErrors(isolated);

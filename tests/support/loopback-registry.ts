@@ -1,6 +1,7 @@
 /**
- * A program that serves the tests' image on a node's loopback address until the node stops or its input ends. Port 5001 is public, and
- * port 5002 needs the login `ada:s3cret`. It prints `listening`, and then the path of each request.
+ * A program that serves the tests' image on a node's loopback address until the node stops or its input ends.
+ * Port 5001 is public, and port 5002 needs the login `ada:s3cret`. It prints `listening`, and then the path
+ * of each request.
  */
 import { once } from 'node:events';
 import { createServer } from 'node:http';

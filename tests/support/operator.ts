@@ -1,6 +1,7 @@
 /**
- * A typical operator written with the JavaScript client. For each Site (`example.com/v1`) it maintains a ConfigMap with the site's text,
- * reports its work in the status, and cleans up before a Site is deleted. Several instances may run; a lease decides which one is active.
+ * A typical operator written with the JavaScript client. For each Site (`example.com/v1`) it maintains a
+ * ConfigMap with the site's text, reports its work in the status, and cleans up before a Site is deleted.
+ * Several instances may run; a lease decides which one is active.
  *
  *   KUBECONFIG=… node tests/support/operator.ts IDENTITY
  */

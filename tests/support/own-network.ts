@@ -13,8 +13,8 @@ echo 'nameserver 127.0.0.53' >/etc/resolv.conf
 exec env -u DOCKER_HOST -u DOCKER_CONTEXT -u KUBELAB_TEST_IMAGES -u KUBELAB_TEST_LEFTOVERS DOCKER_CONFIG="$0" "$@" "$0"`;
 
 /**
- * Runs a program as root with its own network and `/etc`, whose resolv.conf names 127.0.0.53. The program gets a
- * temporary folder as its argument. Returns its output, and throws if it fails.
+ * Runs a program as root with its own network and `/etc`, whose resolv.conf names 127.0.0.53. The program
+ * gets a temporary folder as its argument. Returns its output, and throws if it fails.
  */
 export async function runInOwnNetwork(program: string, timeoutMs: number): Promise<string> {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'kubelab-resolver-'));

@@ -20,8 +20,8 @@ export async function pack(destination: string): Promise<string> {
 }
 
 /**
- * Runs a program in a project's folder and returns its output. Throws if the program fails. `PATH` includes the project's `programs/bin`,
- * if any, and none of the checkout's programs.
+ * Runs a program in a project's folder and returns its output. Throws if the program fails. `PATH` includes
+ * the project's `programs/bin`, if any, and none of the checkout's programs.
  */
 export async function runIn(folder: string, words: readonly string[]): Promise<string> {
   const outcome = await execute('sh', ['-c', 'cd "$0" && exec "$@"', folder, ...words], {
@@ -35,7 +35,10 @@ export async function runIn(folder: string, words: readonly string[]): Promise<s
   return must(words.join(' '), outcome);
 }
 
-/** Creates an npm project in `folder` and installs kubelab into it. `source` is the path of an archive, or a git URL. */
+/**
+ * Creates an npm project in `folder` and installs kubelab into it. `source` is the path of an archive, or a
+ * git URL.
+ */
 export async function install(folder: string, source: string, ...flags: string[]): Promise<void> {
   await mkdir(folder, { recursive: true });
   removeLabsIfKilled(join(folder, 'home'));

@@ -7,7 +7,10 @@ import { createAuthority, issueCertificate } from '@kubelab/pki';
 import { execute, must } from './lab.ts';
 import { configOf, layerOf, sha256 } from './test-image.ts';
 
-/** Test servers that imitate a corporate network, with certificates from a private CA, a required login, and a proxy. */
+/**
+ * Test servers that imitate a corporate network, with certificates from a private CA, a required login, and a
+ * proxy.
+ */
 
 /** Returns this machine's address on the `docker0` bridge, which containers can reach. */
 export async function addressForContainers(): Promise<string> {
@@ -25,7 +28,8 @@ export interface PrivateServer {
 
 export async function startPrivateServer(address: string): Promise<PrivateServer> {
   const authority = await createAuthority('a company', Date.now());
-  // Add `localhost` to the certificate. When npm connects to an IP address through a proxy, it expects that name.
+  // Add `localhost` to the certificate. When npm connects to an IP address through a proxy, it expects that
+  // name.
   const request = {
     commonName: 'server',
     ipAddresses: [address],
@@ -41,7 +45,10 @@ async function listen(server: AnyServer, address: string): Promise<string> {
   return `${address}:${(server.address() as AddressInfo).port}`;
 }
 
-/** Serves the tests' image as `web:gzip` and `web:zstd` to clients with this login (`user:password`), or to all if there is none. */
+/**
+ * Serves the tests' image as `web:gzip` and `web:zstd` to clients with this login (`user:password`), or to
+ * all if there is none.
+ */
 export async function serveImages(
   { server }: { readonly server: HttpServer },
   busybox: string,
@@ -79,7 +86,10 @@ export async function serveImages(
   });
 }
 
-/** Starts an HTTP proxy that allows CONNECT requests to `host` and rejects all other requests. `tunnels` counts the opened tunnels. */
+/**
+ * Starts an HTTP proxy that allows CONNECT requests to `host` and rejects all other requests. `tunnels`
+ * counts the opened tunnels.
+ */
 export async function startProxyTo(host: string): Promise<{ readonly url: string; tunnels: number }> {
   const [address = '', port] = host.split(':');
   const server = createProxy((_, response) => response.writeHead(403).end());

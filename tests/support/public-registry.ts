@@ -89,7 +89,9 @@ export class PublicRegistry {
     return pushTestImage(this.#port, repository, findBusybox() ?? '', fillBytes);
   }
 
-  /** Returns what was downloaded since the last call. As on Docker Hub, a pull is a download of a manifest. */
+  /**
+   * Returns what was downloaded since the last call. As on Docker Hub, a pull is a download of a manifest.
+   */
   takeCounts(): { readonly pulls: number; readonly bytes: number } {
     const counts = this.#counts;
     this.#counts = { pulls: 0, bytes: 0 };

@@ -1,6 +1,6 @@
 /**
- * The cases that `pull-comparison.long.test.ts` runs in its sandbox, with a real runtime, the kubelet's image code
- * and the image server, but without a lab. The argument is `containerd` or `docker`.
+ * The cases that `pull-comparison.long.test.ts` runs in its sandbox, with a real runtime, the kubelet's image
+ * code and the image server, but without a lab. The argument is `containerd` or `docker`.
  */
 import assert from 'node:assert/strict';
 import { execFileSync, spawn } from 'node:child_process';
@@ -79,7 +79,10 @@ const after =
   (_, __, usual) =>
     delay(ms).then(usual);
 
-/** Sends the headers and `bytes` of the body at once, and the rest later, as a proxy does that scans each file. */
+/**
+ * Sends the headers and `bytes` of the body at once, and the rest later, as a proxy does that scans each
+ * file.
+ */
 function holding(ms: number, bytes = 0): Fault {
   return async ({ body = Buffer.alloc(0) }, response) => {
     response.writeHead(200, { 'content-length': body.length }).flushHeaders();
@@ -229,7 +232,10 @@ const names = { commonName: 'images-1', dnsNames: ['localhost'], usages: ['serve
 const pair = await issueCertificate(authority, names, Date.now());
 for (const name of Object.keys(process.env)) if (/_proxy$/i.test(name)) delete process.env[name];
 
-/** Starts the runtime with a node's configuration, and two kubelets for it: one with the cache, and one without. */
+/**
+ * Starts the runtime with a node's configuration, and two kubelets for it: one with the cache, and one
+ * without.
+ */
 async function startNode(settings: EngineSettings = {}) {
   const stack = new AsyncDisposableStack();
   const data = await mkdtemp(join(folder, 'node-'));

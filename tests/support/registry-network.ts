@@ -1,6 +1,7 @@
 /**
- * Registries, mirrors, a token server, a blob server and a proxy, each with its own name and address, and with
- * faults that a test chooses for each repository. It changes `/etc/hosts` and the firewall, so it needs a sandbox.
+ * Registries, mirrors, a token server, a blob server and a proxy, each with its own name and address, and
+ * with faults that a test chooses for each repository. It changes `/etc/hosts` and the firewall, so it needs
+ * a sandbox.
  */
 import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -17,7 +18,9 @@ import { pack } from 'tar-stream';
 import { configOf, sha256 } from './test-image.ts';
 
 export const HUB = 'registry-1.docker.io';
-/** The range is reserved for benchmarks. Packets to `silent` are dropped, and so is each first one to `far`. */
+/**
+ * The range is reserved for benchmarks. Packets to `silent` are dropped, and so is each first one to `far`.
+ */
 const ADDRESSES = {
   '198.18.0.1': [HUB, 'registry.example', 'other.example', 'auth.example', 'blobs.example', 'mirror.example'],
   '198.18.0.2': ['selfsigned.example'],
@@ -44,7 +47,9 @@ export interface Request {
   readonly headers: http.IncomingHttpHeaders;
 }
 
-/** Either responds itself, or changes the response's headers, waits or does nothing before the usual response. */
+/**
+ * Either responds itself, or changes the response's headers, waits or does nothing before the usual response.
+ */
 export type Fault = (request: Request, response: http.ServerResponse, usual: () => void) => unknown;
 
 interface Repository {
@@ -103,7 +108,10 @@ export class RegistryNetwork {
     return this;
   }
 
-  /** Publishes `<repository>:1` on all registries, as an index with attestations like those of official images. */
+  /**
+   * Publishes `<repository>:1` on all registries, as an index with attestations like those of official
+   * images.
+   */
   publish(name: string, layers: readonly Buffer[], fault?: Fault): Repository {
     const files: Repository['files'] = new Map();
     const add = (type: string, body: Buffer) => {

@@ -3,7 +3,10 @@ import { attempt } from '@kubelab/component-base';
 
 /** Lines that are closer together than this are one occasion, so that a burst counts once. */
 const BURST_MS = 10_000;
-/** A warning keeps repeating if it has this many occasions in a row, over at least a minute and without a long pause. */
+/**
+ * A warning keeps repeating if it has this many occasions in a row, over at least a minute and without a long
+ * pause.
+ */
 const RUN = { occasions: 5, spanMs: 60_000, pauseMs: 90_000 };
 /** A warning also keeps repeating if it has this many occasions, however far apart they are. */
 const OCCASIONS_MAX = 20;
@@ -24,8 +27,8 @@ export interface Disturbance {
 }
 
 /**
- * Describes each warning or error that keeps repeating. A line may start with the name of its member. Lines are
- * ignored while a member is faulty, and counting starts again after each disturbance.
+ * Describes each warning or error that keeps repeating. A line may start with the name of its member. Lines
+ * are ignored while a member is faulty, and counting starts again after each disturbance.
  */
 export function findRepeatedWarnings(log: string, disturbances: readonly Disturbance[]): string[] {
   const periodOf = periodFinder(disturbances);
@@ -53,7 +56,10 @@ function parseWarning(line: string): { key: string; atMs: number } | undefined {
   return { key: member + json.replaceAll(/\d+/g, '0'), atMs: Date.parse(entry.ts ?? '') };
 }
 
-/** Returns a function that gives the number of disturbances before a time, or undefined if a member was faulty then. */
+/**
+ * Returns a function that gives the number of disturbances before a time, or undefined if a member was faulty
+ * then.
+ */
 function periodFinder(disturbances: readonly Disturbance[]): (atMs: number) => number | undefined {
   let open: { member: string; repairs: readonly string[] }[] = [];
   const periods = disturbances

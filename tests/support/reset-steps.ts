@@ -6,15 +6,18 @@ import type { Pod } from './objects.ts';
 import { TEST_IMAGE } from './test-image.ts';
 import { visitPage } from './control.ts';
 
-/** Functions that run a command against the lab. Each returns the command's output, or throws if the command fails. */
+/**
+ * Functions that run a command against the lab. Each returns the command's output, or throws if the command
+ * fails.
+ */
 export interface Commands {
   readonly kubelab: (...words: string[]) => Promise<string>;
   readonly kubectl: (...words: string[]) => Promise<string>;
 }
 
 /**
- * Tests save and reset on a lab that runs in containers. Saves the lab from the dashboard, damages the lab, and restores it both from the
- * command line and from the dashboard.
+ * Tests save and reset on a lab that runs in containers. Saves the lab from the dashboard, damages the lab,
+ * and restores it both from the command line and from the dashboard.
  */
 export async function checkReset({ kubelab, kubectl }: Commands, scratch: string): Promise<void> {
   assert.match(await kubelab('saves'), /^first-ready /m);

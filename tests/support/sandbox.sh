@@ -1,7 +1,9 @@
 #!/bin/sh
-# Runs a command as root in a restricted sandbox, which consists of private namespaces. The machine's mounts and settings stay unchanged.
+# Runs a command as root in a restricted sandbox, which consists of private namespaces. The machine's mounts
+# and settings stay unchanged.
 # Usage: sandbox.sh FOLDER "CONDITION..." COMMAND...
-# FOLDER is a new folder that the sandbox may write to. Each CONDITION is one of the names that are passed to "has" below.
+# FOLDER is a new folder that the sandbox may write to. Each CONDITION is one of the names that are passed to
+# "has" below.
 set -eu
 folder=$1 conditions=$2; shift 2
 has() { case " $conditions " in *" $1 "*) ;; *) false ;; esac; }
@@ -63,8 +65,8 @@ cgroups)
     rm "$XTABLES_LIBDIR/libxt_comment.so"
   fi
 
-  # Turn the br_netfilter settings off inside each node, because they are per network namespace. This is done in a wrapper for hostname,
-  # which is the first command that a node runs.
+  # Turn the br_netfilter settings off inside each node, because they are per network namespace. This is done
+  # in a wrapper for hostname, which is the first command that a node runs.
   if has no-br-netfilter; then
     cat > "$folder/bin/hostname" <<END
 #!/bin/sh
@@ -77,7 +79,8 @@ END
     chmod +x "$folder/bin/hostname"
   fi
 
-  # A seccomp filter makes the kernel behave as if it was built without nftables, or without any packet filter.
+  # A seccomp filter makes the kernel behave as if it was built without nftables, or without any packet
+  # filter.
   if has no-nftables; then set -- perl "${0%/*}/without-netfilter.pl" "$(if has no-iptables; then echo all; fi)" "$@"; fi
   if has no-sys-admin; then set -- setpriv --bounding-set -sys_admin "$@"; fi
   next inside

@@ -52,7 +52,10 @@ export function definitionOf(kind: string, spec: object = { 'x-kubernetes-preser
   };
 }
 
-/** A light lab with three small etcd members and encrypted Secrets. Its state is compared through the API, as users see it. */
+/**
+ * A light lab with three small etcd members and encrypted Secrets. Its state is compared through the API, as
+ * users see it.
+ */
 export class SavedLab extends TestLab {
   #access: { readonly server: string; readonly agent: Agent } | undefined;
 
@@ -151,7 +154,10 @@ export class SavedLab extends TestLab {
     );
   }
 
-  /** Returns every object that the API lists, keyed by path. Fields that running components update after a reset are omitted. */
+  /**
+   * Returns every object that the API lists, keyed by path. Fields that running components update after a
+   * reset are omitted.
+   */
   async contents(): Promise<Record<string, object>> {
     const { groups } = await this.ask<{ groups: { preferredVersion: { groupVersion: string } }[] }>(
       'GET',
@@ -176,7 +182,9 @@ export class SavedLab extends TestLab {
     return Object.fromEntries(found.flat(2));
   }
 
-  /** Resets the lab, if need be without an undo, as the error for an unreadable etcd suggests. Returns stderr. */
+  /**
+   * Resets the lab, if need be without an undo, as the error for an unreadable etcd suggests. Returns stderr.
+   */
   async reset(save: string, what: string): Promise<string> {
     const options = { timeoutMs: 2 * WAIT_MS };
     let outcome = await this.kubelab(['reset', save], options);
@@ -187,8 +195,8 @@ export class SavedLab extends TestLab {
   }
 
   /**
-   * Asserts that the lab's objects match `saved`. Names and UIDs must match immediately, and statuses must match once the controllers have
-   * seen the pods.
+   * Asserts that the lab's objects match `saved`. Names and UIDs must match immediately, and statuses must
+   * match once the controllers have seen the pods.
    */
   async assertContents(saved: Record<string, object>, what: string): Promise<void> {
     const uids = (contents: Record<string, object>) =>
@@ -212,7 +220,8 @@ export class SavedLab extends TestLab {
 }
 
 function lasting(resource: string, item: Item): object {
-  // The managed fields of nodes and pods are ignored, because kubelets and controllers keep updating their timestamps.
+  // The managed fields of nodes and pods are ignored, because kubelets and controllers keep updating their
+  // timestamps.
   const isReportedOn = resource === 'nodes' || resource === 'pods';
   const managedFields = item.metadata.managedFields?.filter(
     ({ subresource }) => !isReportedOn && subresource !== 'status',

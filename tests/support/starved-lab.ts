@@ -87,8 +87,8 @@ class StarvedLab extends TestLab {
 }
 
 /**
- * Defines tests in which labs compete with busy-looping processes for a single CPU core. The tests require that pods are only evicted from
- * dead nodes.
+ * Defines tests in which labs compete with busy-looping processes for a single CPU core. The tests require
+ * that pods are only evicted from dead nodes.
  */
 export function starvedLabs(sizes: readonly LabSize[], { hogs, busyMs }: Load): void {
   suite(`on a core with ${hogs} busy processes`, { timeout: busyMs + 15 * 60_000 }, () => {

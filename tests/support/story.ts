@@ -1,8 +1,8 @@
 /**
  * Test helpers for a file whose tests share one lab.
  *
- * Each test first runs any earlier `prerequisite` that has not run yet, so that it also works alone or as a `longTest`. If a prerequisite
- * fails, the later tests fail immediately.
+ * Each test first runs any earlier `prerequisite` that has not run yet, so that it also works alone or as a
+ * `longTest`. If a prerequisite fails, the later tests fail immediately.
  */
 import type { TestContext, TestOptions } from 'node:test';
 import * as lanes from '@kubelab/component-base/testing';

@@ -8,8 +8,9 @@ import { gzipSync } from 'node:zlib';
 import { pack } from 'tar-stream';
 
 /**
- * The name of a test image with a web server on port 8080, which responds with its pod's name and the client's address. The image is built
- * from this machine's static BusyBox, without a container engine, in the `docker save` format.
+ * The name of a test image with a web server on port 8080, which responds with its pod's name and the
+ * client's address. The image is built from this machine's static BusyBox, without a container engine, in the
+ * `docker save` format.
  */
 export const TEST_IMAGE = 'kubelab-test/web:1';
 
@@ -71,7 +72,8 @@ export async function pushTestImage(
 ): Promise<void> {
   const send = async (method: string, path: string, type: string, body: Buffer<ArrayBuffer>) => {
     const url = new URL(path, `http://127.0.0.1:${port}/v2/${repository}/`).href;
-    // Do not reuse connections, because the registry may close an idle one while this process is hashing a large layer.
+    // Do not reuse connections, because the registry may close an idle one while this process is hashing a
+    // large layer.
     const response = await fetch(url, {
       method,
       headers: { 'content-type': type, connection: 'close' },

@@ -2,7 +2,10 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { chainNames } from '../../packages/lab/src/drivers/netns/firewall-rules.ts';
 import { execute, must } from './lab.ts';
 
-/** Lists everything that a lab has left behind on this machine: processes, namespaces, interfaces, rules, cgroups and mounts. */
+/**
+ * Lists everything that a lab has left behind on this machine: processes, namespaces, interfaces, rules,
+ * cgroups and mounts.
+ */
 export async function labTraces(name: string): Promise<string[]> {
   const traces: string[] = [];
   const find = async (what: string, command: string, args: readonly string[], pattern: RegExp) => {
@@ -30,8 +33,8 @@ export async function labTraces(name: string): Promise<string[]> {
 }
 
 /**
- * Returns the PID and command line of every process. It uses /proc on Linux, where ps may not be installed, and ps on macOS, which has no
- * /proc.
+ * Returns the PID and command line of every process. It uses /proc on Linux, where ps may not be installed,
+ * and ps on macOS, which has no /proc.
  */
 async function processes(): Promise<(readonly [pid: string, words: string])[]> {
   if (process.platform === 'linux')

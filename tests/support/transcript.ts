@@ -11,13 +11,15 @@ import { execute, ROOT, type TestLab } from './lab.ts';
 /**
  * Terminal sessions in a text format that tests replay:
  *
- *     == Objects are counted            a session, which has a namespace and a folder of its own ($NS is the namespace);
- *                                       `(since 1.28)` at the end limits it to that kubectl version and newer
+ *     == Objects are counted            a session, which has a namespace and a folder of its own ($NS is the
+ *                                       namespace); `(since 1.28)` at the end limits it to that kubectl
+ *                                       version and newer
  *     $ kubectl get configmaps \        a command for the shell; `> ` continues it
  *     > -o name | wc -l
  *     1                                 its output, without regard to the width of columns
  *     until $ kubectl get pods          a command that is repeated until its output matches the lines below
- *     web-… Running …                   `…` matches any text; on a line of its own, it matches any number of lines
+ *     web-… Running …                   `…` matches any text; on a line of its own, it matches any number of
+ *                                       lines
  *     exit 1                            its exit code, if that is not 0
  */
 export interface Session {
@@ -70,7 +72,10 @@ interface Place {
   readonly namespace: string;
 }
 
-/** Replays a session with `place.kubectl`. It runs in a new namespace and a new folder, both named `place.namespace`. */
+/**
+ * Replays a session with `place.kubectl`. It runs in a new namespace and a new folder, both named
+ * `place.namespace`.
+ */
 export async function repeatSession(lab: TestLab, session: Session, place: Place): Promise<void> {
   const env = await prepareFolder(lab, place);
   const config = JSON.parse(await readFile(env.KUBECONFIG, 'utf8')) as {
@@ -162,7 +167,10 @@ function patternOf(expected: readonly string[]): RegExp {
 
 const literally = (text: string): string => text.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&');
 
-/** Whether this kubectl version can replay the session. `version` is, for example, `1.27`, or `installed` if the version is unknown. */
+/**
+ * Whether this kubectl version can replay the session. `version` is, for example, `1.27`, or `installed` if
+ * the version is unknown.
+ */
 export function canRepeat({ since }: Session, version: string): boolean {
   const minor = (text: string) => Number(text.split('.')[1] ?? Infinity);
   return since === undefined || minor(version) >= minor(since);

@@ -2,7 +2,9 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ROOT } from './lab.ts';
 
-/** The folder that `scripts/install-upstream.sh` installs into. Set `KUBELAB_TEST_UPSTREAM` to override it. */
+/**
+ * The folder that `scripts/install-upstream.sh` installs into. Set `KUBELAB_TEST_UPSTREAM` to override it.
+ */
 export const UPSTREAM_DIR = process.env.KUBELAB_TEST_UPSTREAM ?? join(ROOT, '.cache/upstream/bin');
 
 const missing = ['etcd', 'kube-apiserver', 'kube-scheduler', 'kube-controller-manager', 'kubectl'].filter(

@@ -11,8 +11,8 @@ const UNUSED_ID = 61_234;
 const IS_ROOT = process.getuid?.() === 0;
 
 /**
- * A non-root user who has access to the Docker engine. The paths of the user's home and checkout contain spaces. If the tests do not run as
- * root, they keep the current user ID.
+ * A non-root user who has access to the Docker engine. The paths of the user's home and checkout contain
+ * spaces. If the tests do not run as root, they keep the current user ID.
  */
 export class TestUser {
   readonly uid = IS_ROOT ? UNUSED_ID : (process.getuid?.() ?? 0);
@@ -45,12 +45,16 @@ export class TestUser {
         '+',
       ]),
     );
-    // An engine started by the tests has its socket in a private folder, so give the user access to that folder.
+    // An engine started by the tests has its socket in a private folder, so give the user access to that
+    // folder.
     const folder = dirname(await engineSocket());
     if (folder.startsWith(join(tmpdir(), 'kubelab-engine-'))) await chmod(folder, 0o711);
   }
 
-  /** Runs a shell command in the checkout, on a terminal. `stdout` contains both output streams, and `input` is sent as keyboard input. */
+  /**
+   * Runs a shell command in the checkout, on a terminal. `stdout` contains both output streams, and `input`
+   * is sent as keyboard input.
+   */
   async type(line: string, options: RunOptions = {}): Promise<Outcome> {
     const ids = [
       `--reuid=${this.uid}`,
@@ -78,8 +82,8 @@ export class TestUser {
       [...env, ...(IS_ROOT ? ['setpriv', ...ids] : []), ...terminal],
       options,
     );
-    // Strip echoed EOF characters. `script` sends one when its input ends, the raw terminal passes it on, and the container's terminal
-    // echoes it.
+    // Strip echoed EOF characters. `script` sends one when its input ends, the raw terminal passes it on, and
+    // the container's terminal echoes it.
     return { ...outcome, stdout: outcome.stdout.replaceAll(/\r+\n/g, '\n').replaceAll(/\^[@D]/g, '') };
   }
 

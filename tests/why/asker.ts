@@ -22,8 +22,8 @@ import { execute, must as succeeded, type TestLab } from '../support/lab.ts';
 const WAIT_MS = 120_000;
 
 /**
- * One step of a test case: an object to create, a shell command, a `{ node, script }` to run on a node, or a `why`
- * query. For a query, the test waits until the answer matches the pattern.
+ * One step of a test case: an object to create, a shell command, a `{ node, script }` to run on a node, or a
+ * `why` query. For a query, the test waits until the answer matches the pattern.
  */
 export type Step = object | string | readonly [question: string, answer: RegExp];
 
@@ -32,7 +32,10 @@ export interface Case {
   readonly ask: string;
   /** The pattern for the answer of `why`, including the suggested next step. */
   readonly answer: RegExp;
-  /** The steps that fix the problem. The default is `SUGGESTED`, which runs the first command that the answer suggests. */
+  /**
+   * The steps that fix the problem. The default is `SUGGESTED`, which runs the first command that the answer
+   * suggests.
+   */
   readonly fix?: readonly Step[];
   /** The expected result of `why` after the fix. The default is `healthy`. */
   readonly after?: 'unknown' | 'gone' | RegExp;
@@ -49,8 +52,8 @@ const holds = (type: string) => (object: Seen) => isConditionTrue(object.status?
 const isAvailable = ({ spec, status }: Seen) => status?.['availableReplicas'] === spec?.['replicas'];
 const hasAddress = ({ status }: Seen) => JSON.stringify(status).includes('"ingress"');
 /**
- * A check per kind that tells whether the object really works after the fix. With these, the test does not have to rely on `why` to verify
- * the advice that `why` gave.
+ * A check per kind that tells whether the object really works after the fix. With these, the test does not
+ * have to rely on `why` to verify the advice that `why` gave.
  */
 const WORKS: Readonly<Record<string, (object: Seen) => boolean>> = {
   Pod: (pod) => holds('Ready')(pod) || pod.status?.['phase'] === 'Succeeded',
@@ -111,7 +114,8 @@ export class Asker {
   }
 
   /**
-   * Waits until the answer of `why` matches `wanted`. The answer is prefixed with its outcome, or with `gone` if the object does not exist.
+   * Waits until the answer of `why` matches `wanted`. The answer is prefixed with its outcome, or with `gone`
+   * if the object does not exist.
    */
   async answers(question: string, wanted: RegExp, namespace = 'default'): Promise<string> {
     const subject = await this.subject(question, namespace);
@@ -136,8 +140,8 @@ export class Asker {
   }
 
   /**
-   * Causes the problem and checks the output of `kubelab why`. Then runs the fix (by default the command that `why` suggests), and checks
-   * that the problem is gone.
+   * Causes the problem and checks the output of `kubelab why`. Then runs the fix (by default the command that
+   * `why` suggests), and checks that the problem is gone.
    */
   async check({ given, ask, answer, fix = [SUGGESTED], after }: Case, namespace: string): Promise<void> {
     const account = `/api/v1/namespaces/${namespace}/serviceaccounts/default`;

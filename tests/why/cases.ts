@@ -1,4 +1,7 @@
-/** The problems that can occur in a lab without containers. Each case runs in its own namespace, which is named after the case's key. */
+/**
+ * The problems that can occur in a lab without containers. Each case runs in its own namespace, which is
+ * named after the case's key.
+ */
 import { type Case, SUGGESTED } from './asker.ts';
 import {
   claim,
@@ -897,8 +900,8 @@ export const CLUSTER_CASES: Record<string, Case> = {
 };
 
 /**
- * A case with a failing conversion webhook. The webhook is configured by URL, so `why` has no Service to examine. Only the
- * InstanceDeletionFailed condition reveals the failure.
+ * A case with a failing conversion webhook. The webhook is configured by URL, so `why` has no Service to
+ * examine. Only the InstanceDeletionFailed condition reveals the failure.
  */
 export const failingConversion = (url: string): Case => ({
   given: [

@@ -4,7 +4,10 @@ import { shownOutput } from '../docs/shown-output.ts';
 import type { TestLab } from '../support/lab.ts';
 import { job, podSpec, workload } from './objects.ts';
 
-/** A quick test of `kubelab why`. It checks each possible outcome once. For a problem, it also runs the command that `why` suggests. */
+/**
+ * A quick test of `kubelab why`. It checks each possible outcome once. For a problem, it also runs the
+ * command that `why` suggests.
+ */
 export async function checkWhy(lab: TestLab): Promise<void> {
   const outcome = async (...words: string[]) =>
     JSON.parse(await lab.ok(['why', ...words, '-ojson'])) as {
@@ -24,7 +27,9 @@ export async function checkWhy(lab: TestLab): Promise<void> {
   await checkExample(lab);
 }
 
-/** Checks that the README and the manual show what `why` really prints, apart from the pod's generated name. */
+/**
+ * Checks that the README and the manual show what `why` really prints, apart from the pod's generated name.
+ */
 async function checkExample(lab: TestLab): Promise<void> {
   const spec = podSpec({ envFrom: [{ secretRef: { name: 'login' } }] });
   const shop = { ...workload('Deployment', spec), metadata: { name: 'shop' } };

@@ -38,7 +38,10 @@ const binding = (subject = {}, roleRef = {}) => ({
 const bound = (...rules: object[]) => [role(...rules), binding()];
 const pods = role(rule('pods'));
 
-/** The objects, the forbidden request, its explanation, and that of the binding if the objects alone show the mistake. */
+/**
+ * The objects, the forbidden request, its explanation, and that of the binding if the objects alone show the
+ * mistake.
+ */
 const CASES: Record<string, readonly [object[], string, RegExp, RegExp?]> = {
   group: [bound(rule('deployments')), 'list deploy', /lacks "apps" in apiGroups/, /in the API group "apps"/],
   mixed: [

@@ -8,7 +8,9 @@ expectWarnings(/space exceeded/);
 
 const withoutEtcdctl = (await execute('sh', ['-c', 'command -v etcdctl'])).code !== 0 && 'needs etcdctl';
 
-/** Returns a lab whose etcd has raised the alarm, and from which the large objects have been deleted again. */
+/**
+ * Returns a lab whose etcd has raised the alarm, and from which the large objects have been deleted again.
+ */
 async function filledLab(t: TestContext): Promise<TestLab> {
   const lab = new TestLab('full-etcd');
   t.after(() => lab.remove());

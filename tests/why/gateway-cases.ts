@@ -1,4 +1,7 @@
-/** Cases for Gateways and routes. Each ends with a request to the Gateway's address, which shows that the advice worked. */
+/**
+ * Cases for Gateways and routes. Each ends with a request to the Gateway's address, which shows that the
+ * advice worked.
+ */
 import { createAuthority, issueCertificate } from '@kubelab/pki';
 import { type Case, type Step, SUGGESTED } from './asker.ts';
 import { gateway, httpListener, httpsListener, route, tlsSecret } from './gateway-objects.ts';

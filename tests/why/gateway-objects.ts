@@ -1,4 +1,7 @@
-/** Helpers that build objects of the Gateway API. By default, they all have the name `x` and refer to each other. */
+/**
+ * Helpers that build objects of the Gateway API. By default, they all have the name `x` and refer to each
+ * other.
+ */
 import type { KeyPair } from '@kubelab/pki';
 import { object } from './objects.ts';
 

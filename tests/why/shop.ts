@@ -18,7 +18,9 @@ const repeat = (command: string) => `while sleep 3; do ${command} && echo ok; do
 const QUERY = call('http://shop:$DB_PASSWORD@$DB_HOST:$DB_PORT/');
 export const DATABASE = { DB_HOST: 'db', DB_PORT: '80', DB_PASSWORD: 'right' };
 
-/** Like most servers, `api` exits if it cannot reach its database at the start, and only logs later errors. */
+/**
+ * Like most servers, `api` exits if it cannot reach its database at the start, and only logs later errors.
+ */
 export const SCRIPTS = {
   db: `echo /:shop:right >/etc/httpd.conf; echo ok >>/www/write; exec ${SERVE} -f`,
   api: `${QUERY} || { sleep 2; ${QUERY}; } || exit 1; ${SERVE} || exit 1; ${repeat(`${QUERY}write`)}`,

@@ -24,7 +24,10 @@ expectWarnings(
   /webhook|APIService|"component":"controller-manager".*list and watch/,
 );
 
-/** Causes real problems, runs `kubelab why`, applies the suggested next step, and checks that the step fixes the problem. */
+/**
+ * Causes real problems, runs `kubelab why`, applies the suggested next step, and checks that the step fixes
+ * the problem.
+ */
 const withoutKubectl = installedKubectls([]).size === 0 && 'no kubectl is installed';
 
 suite('kubelab why in a hollow lab', { skip: withoutKubectl, timeout: 900_000 }, () => {

@@ -1,4 +1,7 @@
-/** Compares the results of one write to kubelab and to Kubernetes: the status code, the stored object and its managed fields. */
+/**
+ * Compares the results of one write to kubelab and to Kubernetes: the status code, the stored object and its
+ * managed fields.
+ */
 import { asSerialized, definitionNameFor, isObject } from '@kubelab/api/server';
 import type { Json } from '../../packages/apiserver/src/testing/writes/edits.ts';
 import type { Result } from '../../packages/apiserver/src/testing/writes/sequence.ts';
@@ -26,7 +29,9 @@ function* differencesAt(path: string, ours: unknown, theirs: unknown): Generator
 const SERVER_TIME = /"20(?!20|21)\d\d-\d\d-\d\dT[\d:.]+Z"/g;
 const ALLOCATED = /(?<=[nN]odePort":)3\d{4}|"10\.96\.\d+\.\d+"/g;
 
-/** Removes what each server chooses itself, such as UIDs, times and addresses, and fills in Go's zero values. */
+/**
+ * Removes what each server chooses itself, such as UIDs, times and addresses, and fills in Go's zero values.
+ */
 function comparable(stored: Json | undefined): unknown {
   if (stored === undefined) return undefined;
   const { uid } = stored['metadata'] as { uid: string };

@@ -2,7 +2,10 @@
 import { isObject } from '@kubelab/api/server';
 import type { Request } from '../../packages/apiserver/src/testing/writes/sequence.ts';
 
-/** What changed between 1.34 and 1.36. Each pattern is matched against a difference, which starts with the kind. */
+/**
+ * What changed between 1.34 and 1.36. Each pattern is matched against a difference, which starts with the
+ * kind.
+ */
 const CHANGED_SINCE: readonly (readonly [reason: string, pattern: RegExp])[] = [
   [
     '1.36 resets the status of a ServiceCIDR, and its spec in a status write',
@@ -40,11 +43,17 @@ export function excuseFor(difference: string, { body }: Request): string | undef
   return undefined;
 }
 
-/** The fields of the API that are maps. Other empty objects are structs, which kubelab does distinguish from absent ones. */
+/**
+ * The fields of the API that are maps. Other empty objects are structs, which kubelab does distinguish from
+ * absent ones.
+ */
 const MAPS =
   /^(\w*([lL]abels|[aA]nnotations|[dD]ata|[pP]arameters|[aA]ttributes|[oO]ptions|[cC]apacity)|nodeSelector|limits|requests|hard|overhead|podFixed)$/;
 
-/** Returns the paths of the empty lists and maps in a request body, without common segments such as `spec` and `metadata`. */
+/**
+ * Returns the paths of the empty lists and maps in a request body, without common segments such as `spec` and
+ * `metadata`.
+ */
 function emptyCollections(value: unknown, path: readonly string[]): string[][] {
   if (typeof value !== 'object' || value === null) return [];
   const entries = Object.entries(value);

@@ -1,4 +1,7 @@
-/** Starts kubelab's API server and Kubernetes' side by side, each with its own etcd, and without controllers or admission plugins. */
+/**
+ * Starts kubelab's API server and Kubernetes' side by side, each with its own etcd, and without controllers
+ * or admission plugins.
+ */
 import { spawn } from 'node:child_process';
 import { join } from 'node:path';
 import { eventually } from '@kubelab/component-base/testing';
@@ -7,7 +10,10 @@ import type { Server } from '../../packages/apiserver/src/testing/writes/sequenc
 import { Connection } from '../beside/connection.ts';
 import { UPSTREAM_DIR } from '../support/upstream.ts';
 
-/** Generated webhooks, quotas and limit ranges would otherwise act on the objects of other sequences, at unpredictable times. */
+/**
+ * Generated webhooks, quotas and limit ranges would otherwise act on the objects of other sequences, at
+ * unpredictable times.
+ */
 const PLUGINS = `CertificateApproval CertificateSigning CertificateSubjectRestriction ClusterTrustBundleAttest DefaultIngressClass
   DefaultStorageClass LimitRanger MutatingAdmissionPolicy MutatingAdmissionWebhook PodSecurity PodTopologyLabels Priority ResourceQuota
   RuntimeClass ServiceAccount ValidatingAdmissionPolicy ValidatingAdmissionWebhook`;

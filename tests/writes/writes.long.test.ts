@@ -1,10 +1,12 @@
 /**
- * Sends the same generated writes to kubelab's API server and to Kubernetes', and compares the results after each write.
+ * Sends the same generated writes to kubelab's API server and to Kubernetes', and compares the results after
+ * each write.
  *
  *   KUBELAB_WRITES_SEED   the seed (default: 1)
  *   KUBELAB_WRITES_COUNT  the number of sequences (default: 5000)
  *   KUBELAB_WRITES_ONLY   runs only the sequences whose number or kind matches this regular expression
- *   KUBELAB_WRITES_LOG    a file that gets the requests and results of each sequence that differs, one line for each
+ *   KUBELAB_WRITES_LOG    a file that gets the requests and results of each sequence that differs, one line
+ *                         for each
  */
 import assert from 'node:assert/strict';
 import { appendFileSync } from 'node:fs';
@@ -40,7 +42,8 @@ test('at most 1 % of generated write sequences end differently in Kubernetes', {
 }, async (t) => {
   const servers = await startServers();
   t.after(() => servers.stop());
-  // Writes are generated from Kubernetes' description, so that they only use the fields that both servers know.
+  // Writes are generated from Kubernetes' description, so that they only use the fields that both servers
+  // know.
   const [description] = await Promise.all([prepare(servers.upstream), prepare(servers.kubelab)]);
   const only = new RegExp(`^(${KUBELAB_WRITES_ONLY})$`);
   const sequences = Array.from({ length: Number(KUBELAB_WRITES_COUNT) }, (_, index) => ({

@@ -9,7 +9,8 @@ read -r leader term < <(jq -r 'map(select(.role == "leader" and (.isCut | not)))
 [ "$leader" != null ] || fail "The other two members have not elected a leader yet."
 # Prints the log entries in which a member reports a change of its role.
 roles() { kubelab logs "$1" | jq -Rn '[inputs | fromjson? | select(.role and .term)]'; }
-# A disconnected member does not learn about a later election, so its last term is the one in which it was disconnected.
+# A disconnected member does not learn about a later election, so its last term is the one in which it was
+# disconnected.
 roles "$cut" | jq -e 'last.term as $term | any(.term == $term and .role == "leader")' >/dev/null ||
   fail "$leader is still the leader, so you disconnected a follower. Reconnect it."
 created=$(get configmap after-the-split -o jsonpath='{.metadata.creationTimestamp}')

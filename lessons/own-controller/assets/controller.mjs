@@ -5,8 +5,8 @@ import { Readable } from 'node:stream';
 const GREETINGS = '/apis/lessons.kubelab.dev/v1/namespaces/default/greetings';
 const CONFIGMAPS = '/api/v1/namespaces/default/configmaps';
 
-// Sends a request to the API server. Every Pod can reach it at `kubernetes.default.svc`, and authenticates with the mounted service account
-// token.
+// Sends a request to the API server. Every Pod can reach it at `kubernetes.default.svc`, and authenticates
+// with the mounted service account token.
 async function api(method, path, body) {
   const token = readFileSync('/var/run/secrets/kubernetes.io/serviceaccount/token', 'utf8');
   const headers = { authorization: `Bearer ${token}`, 'content-type': 'application/apply-patch+yaml' };
@@ -25,7 +25,8 @@ async function reconcile(name) {
   await api('PATCH', `${CONFIGMAPS}/${name}?fieldManager=greeter&force=true`, JSON.stringify(wanted));
 }
 
-// Watches `path` and reconciles on every event. The API server sends a line for each existing object, and then a line for each change.
+// Watches `path` and reconciles on every event. The API server sends a line for each existing object, and
+// then a line for each change.
 async function watch(path) {
   const { body } = await api('GET', `${path}?watch=true&timeoutSeconds=280`);
   for await (const line of createInterface(Readable.fromWeb(body))) {

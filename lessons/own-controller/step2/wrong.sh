@@ -1,5 +1,6 @@
 #!/bin/bash
-# Changing the Greeting makes the controller recreate the ConfigMap once, but the controller still misses the next deletion.
+# Changing the Greeting makes the controller recreate the ConfigMap once, but the controller still misses the
+# next deletion.
 kubectl delete configmap second
 kubectl annotate greeting second look=again
 # ---

@@ -3,7 +3,8 @@
 kubectl patch --local -f slow.yaml -o json --type=json -p '[{"op": "remove", "path": "/spec/containers/0/livenessProbe"}]' |
   kubectl replace --force -f -
 # ---
-# This startup probe succeeds immediately, so the Pod is ready for a moment before the liveness probe kills it.
+# This startup probe succeeds immediately, so the Pod is ready for a moment before the liveness probe kills
+# it.
 kubectl patch --local -f slow.yaml -o json -p '{"spec": {"containers": [{"name": "slow",
   "startupProbe": {"exec": {"command": ["true"]}, "periodSeconds": 1}}]}}' | kubectl replace --force -f -
 kubectl wait --for=condition=Ready pod/slow --timeout=120s

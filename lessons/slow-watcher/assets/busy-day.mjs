@@ -1,4 +1,5 @@
-// Changes two ConfigMaps in the `house` namespace, and then makes 4,200 changes to ConfigMaps in the `default` namespace.
+// Changes two ConfigMaps in the `house` namespace, and then makes 4,200 changes to ConfigMaps in the
+// `default` namespace.
 import { execSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 

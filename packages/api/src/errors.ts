@@ -1,6 +1,6 @@
 /**
- * The errors of the API: one class `ApiError`, which contains the `Status` object that clients get. Reasons, codes, messages and details
- * are upstream's (`k8s.io/apimachinery/pkg/api/errors`).
+ * The errors of the API: one class `ApiError`, which contains the `Status` object that clients get. Reasons,
+ * codes, messages and details are upstream's (`k8s.io/apimachinery/pkg/api/errors`).
  */
 import { errorMessage } from '@kubelab/component-base/errors';
 import { type FieldError, fieldErrorBody, fieldErrorsMessage } from './field-errors.ts';
@@ -85,7 +85,10 @@ export function isStatus(err: unknown, ...reasons: StatusReason[]): err is ApiEr
   return reasons.length === 0 || (err.reason !== undefined && reasons.includes(err.reason));
 }
 
-/** Returns a `catch` handler that turns errors with one of these reasons into undefined, and rethrows all others. */
+/**
+ * Returns a `catch` handler that turns errors with one of these reasons into undefined, and rethrows all
+ * others.
+ */
 export function ignoring(...reasons: [StatusReason, ...StatusReason[]]): (err: unknown) => undefined {
   return (err) => {
     if (!isStatus(err, ...reasons)) throw err;
@@ -97,7 +100,10 @@ export function hasCause(err: unknown, causeReason: string): boolean {
   return err instanceof ApiError && (err.status.details?.causes ?? []).some((c) => c.reason === causeReason);
 }
 
-/** Converts a response to an ApiError, even if the body is not a complete Status, so that callers only have to handle one error type. */
+/**
+ * Converts a response to an ApiError, even if the body is not a complete Status, so that callers only have to
+ * handle one error type.
+ */
 export function apiErrorFrom(status: Partial<Status> & { code?: number | undefined }): ApiError {
   const code = status.code ?? 500;
   const reasons: Readonly<Record<number, StatusReason>> = REASON_OF_CODE;
@@ -136,7 +142,8 @@ export function qualifiedKind(rt: NamedKind): string {
 
 /**
  * Builds the details of a Status, omitting empty fields as Go's `omitempty` does.
- * In most errors `kind` is the plural resource name, such as `pods`. In an `Invalid` error it is the kind, such as `Pod`.
+ * In most errors `kind` is the plural resource name, such as `pods`. In an `Invalid` error it is the kind,
+ * such as `Pod`.
  */
 function detailsOf(name: string, group: string, kind: string, rest: StatusDetails = {}): StatusDetails {
   return { ...(name && { name }), ...(group && { group }), ...(kind && { kind }), ...rest };
@@ -206,8 +213,9 @@ export const errors = {
   },
 
   /**
-   * Returns a 410 error for an expired resourceVersion or continue token. `inconsistentContinue` is an optional new token, sent in
-   * `metadata.continue`. It lets the client finish the list, but not from a consistent snapshot.
+   * Returns a 410 error for an expired resourceVersion or continue token. `inconsistentContinue` is an
+   * optional new token, sent in `metadata.continue`. It lets the client finish the list, but not from a
+   * consistent snapshot.
    */
   expired(message: string, inconsistentContinue?: string): ApiError {
     const error = failure(410, 'Expired', message);
@@ -248,7 +256,10 @@ export const errors = {
     return failure(413, 'RequestEntityTooLarge', `Request entity too large: ${why}`);
   },
 
-  /** A 500 error without a reason or a prefix, which is how upstream reports an error that it has not classified. */
+  /**
+   * A 500 error without a reason or a prefix, which is how upstream reports an error that it has not
+   * classified.
+   */
   unclassified(message: string): ApiError {
     return new ApiError({
       kind: 'Status',
@@ -285,7 +296,10 @@ export const errors = {
     return failure(504, 'Timeout', `Timeout: ${why}`, retryAfter(retryAfterSeconds) ?? {});
   },
 
-  /** Returns the timeout error for a request whose resourceVersion is newer than any that this server has seen. */
+  /**
+   * Returns the timeout error for a request whose resourceVersion is newer than any that this server has
+   * seen.
+   */
   tooLargeResourceVersion(asked: number | string, current: number | string): ApiError {
     const error = errors.timeout(`Too large resource version: ${asked}, current: ${current}`, 1);
     const causes = [{ reason: 'ResourceVersionTooLarge', message: 'Too large resource version' }];
@@ -294,7 +308,10 @@ export const errors = {
   },
 };
 
-/** Builds the Status for a successful request that returns no object, such as an eviction, a binding or an immediate deletion. */
+/**
+ * Builds the Status for a successful request that returns no object, such as an eviction, a binding or an
+ * immediate deletion.
+ */
 export function successStatus(details?: StatusDetails, code = 200): Status {
   return { ...STATUS, metadata: {}, status: 'Success', code, ...(details && { details }) };
 }

@@ -1,4 +1,7 @@
-/** Validation errors that refer to one field of an object, with upstream's texts (`k8s.io/apimachinery/pkg/util/validation/field`). */
+/**
+ * Validation errors that refer to one field of an object, with upstream's texts
+ * (`k8s.io/apimachinery/pkg/util/validation/field`).
+ */
 
 /** The possible values of `Status.details.causes[].reason` for an invalid object. */
 export type FieldErrorType = keyof typeof TITLES;
@@ -100,14 +103,18 @@ export function* unique<T>(field: string, value: T, seen: Set<T>): Iterable<Fiel
 }
 
 /**
- * Marks errors that do not reject an update if the stored object already breaks the same rule. Use it for rules that are newer than
- * some stored objects, which must stay updatable. The rule itself does not need to see the stored object.
+ * Marks errors that do not reject an update if the stored object already breaks the same rule. Use it for
+ * rules that are newer than some stored objects, which must stay updatable. The rule itself does not need to
+ * see the stored object.
  */
 export function* ratcheted(errors: Iterable<FieldError>): Iterable<FieldError> {
   for (const error of errors) yield { ...error, isRatcheted: true };
 }
 
-/** Leaves out the `ratcheted` errors whose rule the stored object breaks too. `ofStored` is only called if there is such an error. */
+/**
+ * Leaves out the `ratcheted` errors whose rule the stored object breaks too. `ofStored` is only called if
+ * there is such an error.
+ */
 export function withoutRatcheted(errors: FieldError[], ofStored: () => readonly FieldError[]): FieldError[] {
   if (!errors.some(({ isRatcheted }) => isRatcheted)) return errors;
   const ruleOf = ({ field, detail }: FieldError) => `${field.replaceAll(/\[\d+\]/g, '')} ${detail}`;
@@ -126,12 +133,18 @@ export function fieldErrorBody(error: FieldError): string {
   return error.detail ? `${head}: ${error.detail}` : head;
 }
 
-/** Formats an error with its field path, such as `spec.replicas: Invalid value: -1: must be greater than or equal to 0`. */
+/**
+ * Formats an error with its field path, such as `spec.replicas: Invalid value: -1: must be greater than or
+ * equal to 0`.
+ */
 export function fieldErrorMessage(error: FieldError): string {
   return `${error.field}: ${fieldErrorBody(error)}`;
 }
 
-/** Formats a list of errors. A single message is returned unchanged; several are deduplicated and joined as `[a, b]`. */
+/**
+ * Formats a list of errors. A single message is returned unchanged; several are deduplicated and joined as
+ * `[a, b]`.
+ */
 export function fieldErrorsMessage(list: readonly FieldError[]): string {
   return aggregateMessages(list.map(fieldErrorMessage));
 }
@@ -142,7 +155,10 @@ export function aggregateMessages(messages: readonly string[]): string {
   return distinct.length === 1 ? (distinct[0] ?? '') : `[${distinct.join(', ')}]`;
 }
 
-/** Formats a value: strings with quotes, numbers and booleans without, everything else as JSON, and missing values as `null`. */
+/**
+ * Formats a value: strings with quotes, numbers and booleans without, everything else as JSON, and missing
+ * values as `null`.
+ */
 function valueText(value: unknown): string {
   return JSON.stringify(value) ?? 'null';
 }

@@ -1,4 +1,7 @@
-/** Tells whether two engines have the same image. Their IDs cannot, because image stores derive them differently. Pure. */
+/**
+ * Tells whether two engines have the same image. Their IDs cannot, because image stores derive them
+ * differently. Pure.
+ */
 import { hash } from 'node:crypto';
 
 /** The `config` of an OCI image, which Docker calls `Config`. */
@@ -20,7 +23,9 @@ export function contentsOf(
   return layers ? hash('sha256', JSON.stringify(parts)) : undefined;
 }
 
-/** The folder, below the kubelet's, with a record for each pull or load whose files may not be on disk yet. */
+/**
+ * The folder, below the kubelet's, with a record for each pull or load whose files may not be on disk yet.
+ */
 export const UNSYNCED_IMAGES = 'unsynced-images';
 
 export interface UnsyncedImages {

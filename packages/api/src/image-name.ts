@@ -26,7 +26,9 @@ export function registryOf(image: string): string {
   return parseImageName(image).registry;
 }
 
-/** Reports whether the name begins with a registry. podman puts `localhost/` before the names of local builds. */
+/**
+ * Reports whether the name begins with a registry. podman puts `localhost/` before the names of local builds.
+ */
 export function namesRegistry(image: string): boolean {
   return (PARTS.exec(image)?.[1] ?? 'localhost') !== 'localhost';
 }

@@ -3,7 +3,8 @@ import { isNodeReady, type WithConditions } from './helpers/conditions.ts';
 
 /**
  * A JSON array of `ImagePull`, in queue order. The kubelet sets it once a pull has lasted a second or two,
- * updates it about every two seconds, and removes it afterwards. A pull stays listed after its pod is deleted.
+ * updates it about every two seconds, and removes it afterwards. A pull stays listed after its pod is
+ * deleted.
  */
 export const IMAGE_PULLS_ANNOTATION = 'kubelab.dev/image-pulls';
 
@@ -20,7 +21,9 @@ interface AnnotatedNode extends WithConditions {
   readonly metadata: { readonly annotations?: Readonly<Record<string, string>> | undefined };
 }
 
-/** Returns the node's pulls, without malformed entries. The annotation of a node that is not Ready is stale. */
+/**
+ * Returns the node's pulls, without malformed entries. The annotation of a node that is not Ready is stale.
+ */
 export function imagePullsOf(node: AnnotatedNode | undefined): ImagePull[] {
   const text = node?.metadata.annotations?.[IMAGE_PULLS_ANNOTATION];
   if (text === undefined || !isNodeReady(node)) return [];

@@ -1,4 +1,5 @@
-// Exports the small modules that every component may import, one per line. Large modules are exported from server.ts.
+// Exports the small modules that every component may import, one per line. Large modules are exported from
+// server.ts.
 export * from './generated/kinds.ts';
 export * from './meta.ts';
 // Exported by name, so that these types replace the less strict generated ones.

@@ -1,8 +1,9 @@
 /**
- * An indexed collection of objects, used by informers and by the API server's watch cache. Its objects are shared, so treat them as
- * read-only.
+ * An indexed collection of objects, used by informers and by the API server's watch cache. Its objects are
+ * shared, so treat them as read-only.
  * Invariants
- *   IDX-1  for each value, an index holds exactly the keys of the objects for which its function returns that value
+ *   IDX-1  for each value, an index holds exactly the keys of the objects for which its function returns that
+ *          value
  */
 import { controllerOf } from './helpers/owners.ts';
 import { objectKey } from './helpers/object-key.ts';
@@ -96,7 +97,10 @@ export class Indexer<T extends KubeObject> {
     return this.byIndex(NAMESPACE, namespace);
   }
 
-  /** Returns the objects that are indexed under `value`. Throws if the index does not exist, because that is a bug in the caller. */
+  /**
+   * Returns the objects that are indexed under `value`. Throws if the index does not exist, because that is a
+   * bug in the caller.
+   */
   byIndex(name: string, value: string): T[] {
     const index = this.#indexes.get(name);
     if (index === undefined) throw new Error(`no index named ${name}`);

@@ -1,6 +1,7 @@
 /**
- * The behaviour that is specific to one kind. The rules of built-in kinds are in `kinds/<group>/<kind>`, and the API server builds those of
- * a custom resource from its CRD. `steps/` has the logic that all kinds share, and calls these rules for the rest.
+ * The behaviour that is specific to one kind. The rules of built-in kinds are in `kinds/<group>/<kind>`, and
+ * the API server builds those of a custom resource from its CRD. `steps/` has the logic that all kinds share,
+ * and calls these rules for the rest.
  */
 import type { FieldError } from './field-errors.ts';
 import type {
@@ -14,32 +15,43 @@ import type { TablePrinter } from './kinds/shared/table.ts';
 import type { KubeObject } from './meta.ts';
 
 /**
- * The hooks and settings of one kind. Hooks that return nothing modify the object in place. `old` is the stored object that is being
- * replaced, and is never modified.
+ * The hooks and settings of one kind. Hooks that return nothing modify the object in place. `old` is the
+ * stored object that is being replaced, and is never modified.
  */
 export interface KindRules<T extends KubeObject = KubeObject> {
   /** Whether the kind comes from a CustomResourceDefinition. */
   readonly isCustom?: boolean;
   /**
-   * Whether strategic merge patches are supported. Default: true. Custom resources do not support them, because their schemas do not say
-   * how to merge lists.
+   * Whether strategic merge patches are supported. Default: true. Custom resources do not support them,
+   * because their schemas do not say how to merge lists.
    */
   readonly hasMergeKeys?: boolean;
   /** Whether a PUT creates a missing object. */
   readonly allowsCreateOnUpdate?: boolean;
   /** Whether a PUT may leave out the resourceVersion. Default: true. */
   readonly allowsUnconditionalUpdate?: boolean;
-  /** Conversions for the versions whose fields differ from those of the storage version, keyed by apiVersion. */
+  /**
+   * Conversions for the versions whose fields differ from those of the storage version, keyed by apiVersion.
+   */
   readonly conversions?: Readonly<Record<string, Conversion>>;
   /** The path of the pod spec within the object. */
   readonly podSpecPath?: string;
 
   applyDefaults?(object: T): void;
-  /** Returns the part of the object whose changes increment `metadata.generation`. Without this rule, the kind has no generation. */
+  /**
+   * Returns the part of the object whose changes increment `metadata.generation`. Without this rule, the kind
+   * has no generation.
+   */
   desiredState?(object: T): unknown;
-  /** Returns the initial status of a new object, which replaces any status that the client sent. Default: `{}`. */
+  /**
+   * Returns the initial status of a new object, which replaces any status that the client sent. Default:
+   * `{}`.
+   */
   firstStatus?(object: T): unknown;
-  /** Sets timestamps that the client left out, such as a taint's `timeAdded`. Runs on every write, including those to subresources. */
+  /**
+   * Sets timestamps that the client left out, such as a taint's `timeAdded`. Runs on every write, including
+   * those to subresources.
+   */
   stampTimes?(object: T, now: string, old: T | undefined): void;
   prepareForCreate?(object: T): void;
   /** Prepares the object for an update of the main resource, as opposed to a subresource. */
@@ -47,13 +59,14 @@ export interface KindRules<T extends KubeObject = KubeObject> {
   /** Metadata fields that a write to `status` cannot change or take ownership of. */
   readonly statusIgnores?: readonly ClientMetadata[];
   /**
-   * The paths of the fields that nobody can own through a subresource, because the server resets them. The key for the main resource is an
-   * empty string. Default: `spec` and `statusIgnores` for `status`, and `status` for the main resource.
+   * The paths of the fields that nobody can own through a subresource, because the server resets them. The
+   * key for the main resource is an empty string. Default: `spec` and `statusIgnores` for `status`, and
+   * `status` for the main resource.
    */
   readonly resetFields?: Readonly<Record<string, readonly string[]>>;
   /**
-   * For each subresource, a function that undoes the changes it does not allow, by copying those fields from `old`. For `status`, the
-   * function runs in addition to the logic that all kinds share.
+   * For each subresource, a function that undoes the changes it does not allow, by copying those fields from
+   * `old`. For `status`, the function runs in addition to the logic that all kinds share.
    */
   readonly subresources?: Readonly<Record<string, Method<[object: T, old: T], void>>>;
 
@@ -61,7 +74,10 @@ export interface KindRules<T extends KubeObject = KubeObject> {
   nameErrors?(name: string, options: ValidationOptions): readonly string[];
   /** Whether a finalizer may have a name without a domain. */
   readonly acceptsAnyFinalizer?: boolean;
-  /** If true, an object without `spec` gets a single error for the missing spec, instead of errors for individual fields. */
+  /**
+   * If true, an object without `spec` gets a single error for the missing spec, instead of errors for
+   * individual fields.
+   */
   readonly needsSpec?: boolean;
   /** Validates everything except the common metadata. */
   validate?(
@@ -86,10 +102,16 @@ export interface KindRules<T extends KubeObject = KubeObject> {
 export const CLIENT_METADATA = ['labels', 'annotations', 'finalizers', 'ownerReferences'] as const;
 type ClientMetadata = (typeof CLIENT_METADATA)[number];
 
-/** A function type that is bivariant like a method, so that the rules of a specific kind are assignable to `KindRules`. */
+/**
+ * A function type that is bivariant like a method, so that the rules of a specific kind are assignable to
+ * `KindRules`.
+ */
 type Method<Arguments extends unknown[], Result> = { call(...args: Arguments): Result }['call'];
 
-/** Options for validation, such as what feature gates allow or forbid. If none are set, Kubernetes' defaults apply. */
+/**
+ * Options for validation, such as what feature gates allow or forbid. If none are set, Kubernetes' defaults
+ * apply.
+ */
 export interface ValidationOptions {
   /** Autoscalers may have `minReplicas: 0`. */
   readonly allowsScaleToZero?: boolean;
@@ -102,14 +124,17 @@ export interface ValidationOptions {
   /** The server's current time, used to check that a certificate was issued recently. */
   readonly nowMs?: number;
   /**
-   * Receives validation errors that are downgraded to warnings. This happens when an update leaves an already stored invalid value
-   * unchanged.
+   * Receives validation errors that are downgraded to warnings. This happens when an update leaves an already
+   * stored invalid value unchanged.
    */
   readonly warn?: (text: string) => void;
 }
 
 export interface Conversion {
-  /** Neither `fromStored` nor `toStored` modifies its argument. The result may share nested objects with the argument. */
+  /**
+   * Neither `fromStored` nor `toStored` modifies its argument. The result may share nested objects with the
+   * argument.
+   */
   fromStored(object: KubeObject): KubeObject;
   toStored(object: KubeObject): KubeObject;
   /** Extra validation for objects that are created through this API version. */
@@ -128,15 +153,20 @@ export interface DeletionOptions {
 export interface DeletionRules<T extends KubeObject = KubeObject> {
   /** Returns the reason why the named object must not be deleted, or undefined if it may be deleted. */
   refusal?(name: string): string | undefined;
-  /** `orphaned`: dependents are orphaned by default. `none`: the kind never has dependents, so it gets no garbage collection finalizer. */
+  /**
+   * `orphaned`: dependents are orphaned by default. `none`: the kind never has dependents, so it gets no
+   * garbage collection finalizer.
+   */
   readonly dependents?: 'orphaned' | 'none';
   /** The warning for a DELETE that specifies no propagation policy. */
   readonly warningWithoutPolicy?: string;
-  /** Returns the object's termination grace period in seconds. Without this rule, there is no grace period. */
+  /**
+   * Returns the object's termination grace period in seconds. Without this rule, there is no grace period.
+   */
   gracePeriod?(object: T, askedSeconds: number | undefined): number;
   /**
-   * Marks the object as terminating, for kinds whose contents must be deleted first. The first DELETE only stores the marked object. Later
-   * DELETE requests are handled as for any other kind.
+   * Marks the object as terminating, for kinds whose contents must be deleted first. The first DELETE only
+   * stores the marked object. Later DELETE requests are handled as for any other kind.
    */
   mark?(object: T, deletionTimestamp: string, options: DeletionOptions): KubeObject;
   /** Whether something other than `metadata.finalizers` blocks the object's removal. */
@@ -151,7 +181,10 @@ export interface ScaleRules<T extends KubeObject = KubeObject> {
   write(object: T, replicas: number): void;
   /** Returns the path of the replica count if the object lacks it. Only custom resources can. */
   missingField?(object: T): string | undefined;
-  /** If set, a NotFound error reports the resource as `<resource>/scale` in this API group, as upstream does for some kinds. */
+  /**
+   * If set, a NotFound error reports the resource as `<resource>/scale` in this API group, as upstream does
+   * for some kinds.
+   */
   readonly missingInGroup?: string | undefined;
 }
 
@@ -160,7 +193,10 @@ export type FieldRules<T extends KubeObject = KubeObject> = Readonly<
   Record<string, Method<[object: T], string | number | boolean | undefined>>
 >;
 
-/** Looks up the other objects that are needed to compute a ResourceClaim's quota usage. Pods and claims come from the claim's namespace. */
+/**
+ * Looks up the other objects that are needed to compute a ResourceClaim's quota usage. Pods and claims come
+ * from the claim's namespace.
+ */
 export interface RelatedObjects {
   deviceClasses(): readonly DeepReadonly<DeviceClass>[];
   claims(): readonly DeepReadonly<ResourceClaim>[];
@@ -171,7 +207,10 @@ export interface RelatedObjects {
 export interface QuotaRules<T extends KubeObject = KubeObject> {
   /** Whether objects of this kind count against a ResourceQuota. Default: true. */
   readonly isCounted?: boolean;
-  /** Whether a quota can also limit these objects by the plain resource name, such as `services` as well as `count/services`. */
+  /**
+   * Whether a quota can also limit these objects by the plain resource name, such as `services` as well as
+   * `count/services`.
+   */
   readonly hasPlainName?: boolean;
   /** The subresource whose updates can increase quota usage. An empty string means the main resource. */
   readonly growsThrough?: string;
@@ -180,13 +219,16 @@ export interface QuotaRules<T extends KubeObject = KubeObject> {
   concerns?(name: string): boolean;
   isInScope?(object: DeepReadonly<T>, scope: DeepReadonly<ScopedResourceSelectorRequirement>): boolean;
   /**
-   * Checks that the object specifies the amounts that a quota requires. `names` are the quota's resource names. Returns an error message if
-   * any amount is missing.
+   * Checks that the object specifies the amounts that a quota requires. `names` are the quota's resource
+   * names. Returns an error message if any amount is missing.
    */
   demand?(object: DeepReadonly<T>, names: readonly string[]): string | undefined;
 }
 
-/** A resource that may have its own rules. If it has none, the rules of the built-in kind with the same name apply. */
+/**
+ * A resource that may have its own rules. If it has none, the rules of the built-in kind with the same name
+ * apply.
+ */
 export interface WithRules {
   readonly rules?: KindRules | undefined;
 }

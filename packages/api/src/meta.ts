@@ -10,7 +10,10 @@ export interface KubeObject {
 /** The metadata of a template or of an object that does not exist yet, in which every field is optional. */
 export type NewMeta = { [K in keyof ObjectMeta]?: ObjectMeta[K] | undefined };
 
-/** The input for creating an object. The server fills in the metadata, and ignores the status of kinds with a status subresource. */
+/**
+ * The input for creating an object. The server fills in the metadata, and ignores the status of kinds with a
+ * status subresource.
+ */
 export type NewObject<T> = Omit<T, 'metadata' | 'status'> & { metadata: NewMeta } & (T extends {
     status?: infer S;
   }
@@ -26,7 +29,9 @@ export interface KubeList<T> {
   };
 }
 
-/** Identifies a resource and the TypeScript type of its objects: `client.list(Pod)` returns a list of Pods. */
+/**
+ * Identifies a resource and the TypeScript type of its objects: `client.list(Pod)` returns a list of Pods.
+ */
 export interface ResourceType<T extends KubeObject = KubeObject> {
   /** Empty for the core group. */
   readonly group: string;

@@ -1,6 +1,6 @@
 /**
- * Checks the formats of names, with upstream's messages (`k8s.io/apimachinery/pkg/util/validation`). Each function returns the reasons why
- * a text is invalid, or an empty list.
+ * Checks the formats of names, with upstream's messages (`k8s.io/apimachinery/pkg/util/validation`). Each
+ * function returns the reasons why a text is invalid, or an empty list.
  */
 
 const DNS1123_LABEL = '[a-z0-9]([-a-z0-9]*[a-z0-9])?';
@@ -25,12 +25,18 @@ const RE_CONFIG_KEY = whole(CONFIG_KEY);
 export const LABEL_CHARACTERS_MAX = 63;
 export const SUBDOMAIN_CHARACTERS_MAX = 253;
 
-/** As in upstream, the limits of label keys and values are stated in bytes, and those of other names in characters. */
+/**
+ * As in upstream, the limits of label keys and values are stated in bytes, and those of other names in
+ * characters.
+ */
 function tooLong(max: number, unit = 'characters'): string {
   return `must be no more than ${max} ${unit}`;
 }
 
-/** Builds an error message from a description, examples and the regular expression, like upstream's `RegexError`. */
+/**
+ * Builds an error message from a description, examples and the regular expression, like upstream's
+ * `RegexError`.
+ */
 export function regexError(sentence: string, source: string, ...examples: string[]): string {
   if (examples.length === 0) return `${sentence} (regex used for validation is '${source}')`;
   const quoted = examples.map((example) => `'${example}'`).join(',  or ');
@@ -47,7 +53,10 @@ const DNS1035_SENTENCE =
   "a DNS-1035 label must consist of lower case alphanumeric characters or '-', " +
   'start with an alphabetic character, and end with an alphanumeric character';
 
-/** Checks the length and format of a name. `wrongForm` builds the message, and is only called if the format is wrong. */
+/**
+ * Checks the length and format of a name. `wrongForm` builds the message, and is only called if the format is
+ * wrong.
+ */
 function formatErrors(
   text: string,
   lengthMax: number,
@@ -60,7 +69,8 @@ function formatErrors(
 }
 
 export function dns1123LabelErrors(text: string): string[] {
-  // A valid subdomain can only be an invalid label because it contains dots. In that case, report the dots instead of the general message.
+  // A valid subdomain can only be an invalid label because it contains dots. In that case, report the dots
+  // instead of the general message.
   return formatErrors(text, LABEL_CHARACTERS_MAX, RE_LABEL, () =>
     RE_SUBDOMAIN.test(text)
       ? 'must not contain dots'
@@ -89,7 +99,10 @@ export function dns1035LabelErrors(text: string): string[] {
   return formatErrors(text, LABEL_CHARACTERS_MAX, RE_1035, wrongForm);
 }
 
-/** Checks that a name can be used as a URL path segment, like upstream's `IsValidPathSegmentName`. This allows the colons in RBAC names. */
+/**
+ * Checks that a name can be used as a URL path segment, like upstream's `IsValidPathSegmentName`. This allows
+ * the colons in RBAC names.
+ */
 export function pathSegmentErrors(text: string): string[] {
   const found: string[] = [];
   if (text === '.' || text === '..') found.push(`may not be '${text}'`);
@@ -97,7 +110,10 @@ export function pathSegmentErrors(text: string): string[] {
   return found;
 }
 
-/** Validates a qualified name, `[prefix/]name`. Label, annotation and taint keys, resource names and condition types use this format. */
+/**
+ * Validates a qualified name, `[prefix/]name`. Label, annotation and taint keys, resource names and condition
+ * types use this format.
+ */
 export function qualifiedNameErrors(text: string): string[] {
   const parts = text.split('/');
   const sentence =
@@ -135,8 +151,8 @@ export function labelValueErrors(text: string): string[] {
 }
 
 /**
- * Validates an environment variable name using the rules introduced in 1.30 (`RelaxedEnvironmentVariableValidation`): any printable ASCII
- * character except `=`.
+ * Validates an environment variable name using the rules introduced in 1.30
+ * (`RelaxedEnvironmentVariableValidation`): any printable ASCII character except `=`.
  */
 export function relaxedEnvNameErrors(text: string): string[] {
   if (text === '') return ['environment variable name must be non-empty'];

@@ -1,12 +1,15 @@
 /**
- * Decides which paths on a node hold the data of pods, and describes the records that the kubelet keeps of them.
- * The kubelet writes the records, and every command that copies, restores or deletes data reads them.
+ * Decides which paths on a node hold the data of pods, and describes the records that the kubelet keeps of
+ * them. The kubelet writes the records, and every command that copies, restores or deletes data reads them.
  */
 import type { DeepReadonly, PodSpec } from './index.ts';
 
 export const MANIFESTS = '/etc/kubernetes/manifests';
 
-/** The Node annotation that asks the kubelet to remove folders, as comma-separated `node/pvc-…` and `shared/pvc-…` entries. */
+/**
+ * The Node annotation that asks the kubelet to remove folders, as comma-separated `node/pvc-…` and
+ * `shared/pvc-…` entries.
+ */
 export const REMOVE_FOLDERS = 'storage.kubelab.dev/remove';
 
 /** The folders below the kubelet's root folder. */

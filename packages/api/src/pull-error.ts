@@ -2,8 +2,8 @@
 import { parseImageName } from './image-name.ts';
 
 /**
- * The first match applies. Outages come before rejections, because containerd reports an unreachable token server
- * as "failed to authorize". Registries answer alike for a private repository and a missing one.
+ * The first match applies. Outages come before rejections, because containerd reports an unreachable token
+ * server as "failed to authorize". Registries answer alike for a private repository and a missing one.
  */
 const SIGNS = {
   stalled: /made no progress|because of no progress/,

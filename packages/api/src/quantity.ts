@@ -36,7 +36,9 @@ const DECIMAL_EXPONENTS: Readonly<Record<string, number>> = {
 const DECIMAL_SUFFIXES = new Map(Object.entries(DECIMAL_EXPONENTS).map(([suffix, exp]) => [exp, suffix]));
 const BINARY_SUFFIXES = ['', 'Ki', 'Mi', 'Gi', 'Ti', 'Pi', 'Ei'];
 
-/** A cache, because nearly all objects use the same few amounts and each request parses them several times. */
+/**
+ * A cache, because nearly all objects use the same few amounts and each request parses them several times.
+ */
 const known = new Map<string | number, ParsedQuantity>();
 const KNOWN_MAX = 1000;
 
@@ -93,14 +95,16 @@ function interpretSuffix(suffix: string): { exponent: number; format: QuantityFo
   if (binary > 0) return { exponent: binary * 10, format: 'BinarySI' };
   if (!/^[eE][-+]?\d+$/.test(suffix)) return undefined;
   const exponent = Number(suffix.slice(1));
-  // No real resource needs a larger exponent. Without the limit, a short string could expand to gigabytes of digits.
+  // No real resource needs a larger exponent. Without the limit, a short string could expand to gigabytes of
+  // digits.
   return exponent <= EXPONENT_MAX
     ? { exponent: Math.max(exponent, -EXPONENT_MAX * 2), format: 'DecimalExponent' }
     : undefined;
 }
 
 /**
- * Multiplies `digits` by a power of ten. Fractions of a nano-unit are rounded away from zero, so that a small request never becomes zero.
+ * Multiplies `digits` by a power of ten. Fractions of a nano-unit are rounded away from zero, so that a small
+ * request never becomes zero.
  */
 function timesPowerOfTen(digits: bigint, exponent: number): bigint {
   if (exponent >= 0) return digits * 10n ** BigInt(exponent);
@@ -119,7 +123,10 @@ function divideUp(dividend: bigint, divisor: bigint): bigint {
   return dividend > 0n && dividend % divisor !== 0n ? quotient + 1n : quotient;
 }
 
-/** Formats the amount in canonical form: without a fraction, and with the largest suffix that loses no precision. */
+/**
+ * Formats the amount in canonical form: without a fraction, and with the largest suffix that loses no
+ * precision.
+ */
 export function formatQuantity(q: ParsedQuantity): string {
   if (q.nanos === 0n) return '0';
   const isWhole = q.nanos % NANOS === 0n;
@@ -182,12 +189,17 @@ export function cpuMillis(value: string | number): number {
   return Number(divideUp(parseQuantity(value).nanos, NANOS_PER_MILLI));
 }
 
-/** Converts a quantity to whole units, such as bytes or a number of pods, rounding up (`1.5Gi` → 1610612736). */
+/**
+ * Converts a quantity to whole units, such as bytes or a number of pods, rounding up (`1.5Gi` → 1610612736).
+ */
 export function bytesOf(value: string | number): number {
   return Number(divideUp(parseQuantity(value).nanos, NANOS));
 }
 
-/** Converts a quantity to a floating-point number (`250m` → 0.25). Returns undefined if the text is not a quantity. */
+/**
+ * Converts a quantity to a floating-point number (`250m` → 0.25). Returns undefined if the text is not a
+ * quantity.
+ */
 export function quantityValue(text: string): number | undefined {
   if (!isQuantity(text)) return undefined;
   const { nanos } = parseQuantity(text);

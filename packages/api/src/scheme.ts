@@ -1,6 +1,6 @@
 /**
- * The scheme: all served resources and their names. They come from `generated/resources.json`, which is generated from upstream's OpenAPI
- * document.
+ * The scheme: all served resources and their names. They come from `generated/resources.json`, which is
+ * generated from upstream's OpenAPI document.
  */
 import { deprecationOf } from './deprecated-versions.ts';
 import rows from './generated/resources.json' with { type: 'json' };
@@ -21,7 +21,8 @@ export interface ServedResource extends ResourceType {
   readonly categories: readonly string[];
   readonly subresources: readonly ServedSubresource[];
   /**
-   * The etcd key prefix, such as `/registry/pods`. Keys are `<prefix>/<namespace>/<name>`, or `<prefix>/<name>` for cluster-scoped objects.
+   * The etcd key prefix, such as `/registry/pods`. Keys are `<prefix>/<namespace>/<name>`, or
+   * `<prefix>/<name>` for cluster-scoped objects.
    */
   readonly storagePrefix: string;
   /** False for virtual resources such as reviews and bindings, which are never stored. */
@@ -44,18 +45,25 @@ export interface VersionConversion {
   readonly sinceRevision: number;
   /** The current storage version. */
   readonly storedApiVersion?: string | undefined;
-  /** Whether a webhook does the conversion. Webhook results are not cached, so that readers notice when the webhook fails or changes. */
+  /**
+   * Whether a webhook does the conversion. Webhook results are not cached, so that readers notice when the
+   * webhook fails or changes.
+   */
   readonly asksWebhook?: boolean | undefined;
 }
 
 export interface ServedSubresource {
   readonly name: string;
-  /** The API group of the subresource's body, which may differ from the parent's: a Deployment's `scale` is an `autoscaling/v1 Scale`. */
+  /**
+   * The API group of the subresource's body, which may differ from the parent's: a Deployment's `scale` is an
+   * `autoscaling/v1 Scale`.
+   */
   readonly group: string;
   readonly version: string;
   readonly kind: string;
   /**
-   * The body's schema definition. Undefined for subresources such as `exec` and `proxy`, which take query parameters instead of an object.
+   * The body's schema definition. Undefined for subresources such as `exec` and `proxy`, which take query
+   * parameters instead of an object.
    */
   readonly schema: string | undefined;
   readonly verbs: readonly string[];

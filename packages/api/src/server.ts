@@ -1,4 +1,5 @@
-// The parts that only an API server needs: schema table, codecs, patches, defaults, validation, discovery. One export per line.
+// The parts that only an API server needs: schema table, codecs, patches, defaults, validation, discovery.
+// One export per line.
 export * from './scheme.ts';
 export type { Conversion, KindRules, ScaleRules, ValidationOptions } from './kind-rules.ts';
 export {

@@ -1,10 +1,13 @@
-/** The trace data that components send to an API server to explain their writes, and what the server records (docs/trace.md). */
+/**
+ * The trace data that components send to an API server to explain their writes, and what the server records
+ * (docs/trace.md).
+ */
 
 /** The name of the request header that contains a `TraceNote` as JSON. */
 export const TRACE_HEADER = 'kubelab-trace';
 /**
- * GET returns the trace steps that the API server has recorded. POST accepts a list of `TraceNote`s for work that did not result in a
- * write.
+ * GET returns the trace steps that the API server has recorded. POST accepts a list of `TraceNote`s for work
+ * that did not result in a write.
  */
 export const TRACES_PATH = '/debug/traces';
 
@@ -39,16 +42,22 @@ export interface TraceNote {
   readonly causes: readonly Cause[];
   readonly work?: readonly Work[] | undefined;
   /**
-   * `node` is where the work was done, and `service` is the Service that the work concerns. Both are set only in a note that is sent with a
-   * POST.
+   * `node` is where the work was done, and `service` is the Service that the work concerns. Both are set only
+   * in a note that is sent with a POST.
    */
   readonly node?: string | undefined;
   readonly service?: { readonly namespace: string; readonly name: string } | undefined;
 }
 
-/** One entry of a server's ring buffer: a write, a rejected write, a posted note, or a custom resource that was sent to a watch. */
+/**
+ * One entry of a server's ring buffer: a write, a rejected write, a posted note, or a custom resource that
+ * was sent to a watch.
+ */
 export interface TraceStep {
-  /** `create`, `update` or `delete` for a write to etcd. Otherwise `report`, `watch`, or the verb of a rejected request. */
+  /**
+   * `create`, `update` or `delete` for a write to etcd. Otherwise `report`, `watch`, or the verb of a
+   * rejected request.
+   */
   readonly verb: string;
   readonly group: string;
   readonly resource: string;
@@ -59,7 +68,10 @@ export interface TraceStep {
   /** The authenticated user, and the first word of the `User-Agent`. */
   readonly user: string;
   readonly agent?: string | undefined;
-  /** `atMs` is when the request arrived. `admitMs` is how long the request took to reach etcd, and `storeMs` is how long etcd took. */
+  /**
+   * `atMs` is when the request arrived. `admitMs` is how long the request took to reach etcd, and `storeMs`
+   * is how long etcd took.
+   */
   readonly atMs: number;
   readonly admitMs?: number | undefined;
   readonly storeMs?: number | undefined;
@@ -72,9 +84,10 @@ export interface TraceStep {
   /** The uid of the object's controller, or else of its first owner. */
   readonly owner?: string | undefined;
   /**
-   * The kind of change. `mark`: the write began a deletion. `finalizers`: it changed the finalizers but not the generation. `metadata`: it
-   * changed labels or annotations, but not the desired state. `status`: it changed only the status of a custom resource that has no status
-   * subresource. `progress`: it updated a Node's list of image pulls.
+   * The kind of change. `mark`: the write began a deletion. `finalizers`: it changed the finalizers but not
+   * the generation. `metadata`: it changed labels or annotations, but not the desired state. `status`: it
+   * changed only the status of a custom resource that has no status subresource. `progress`: it updated a
+   * Node's list of image pulls.
    */
   readonly change?: 'mark' | 'finalizers' | 'metadata' | 'status' | 'progress' | undefined;
   /** A few words about the new state, such as `2 of 3 ready`. */

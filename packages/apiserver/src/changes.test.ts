@@ -1,4 +1,7 @@
-/** Tests how updates, patches and deletions treat an object's identity fields, and what their responses contain. */
+/**
+ * Tests how updates, patches and deletions treat an object's identity fields, and what their responses
+ * contain.
+ */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Harness, pod } from './testing/harness.ts';
@@ -43,7 +46,8 @@ const REFUSED: [string, unknown, number, RegExp][] = [
     /metadata\.deletionGracePeriodSeconds/,
   ],
   ['an old version', { metadata: { resourceVersion: '1' } }, 409, /the object has been modified/],
-  // This case must be a Conflict, because controllers send both the resourceVersion and the uid, and retry only after a Conflict.
+  // This case must be a Conflict, because controllers send both the resourceVersion and the uid, and retry
+  // only after a Conflict.
   ['an old version and uid', { metadata: { resourceVersion: '1', uid: 'b' } }, 409, /has been modified/],
 ];
 for (const [what, body, code, message] of REFUSED) {

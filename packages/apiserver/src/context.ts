@@ -1,7 +1,10 @@
 import type { Clock, Logger, Metrics, Random } from '@kubelab/component-base';
 import type { FeatureGates } from '@kubelab/component-base/feature-gates';
 
-/** The context that is passed to every part of a server. `F` is the type of the parsed flags that the part reads. */
+/**
+ * The context that is passed to every part of a server. `F` is the type of the parsed flags that the part
+ * reads.
+ */
 export interface Context<F> {
   readonly flags: F;
   readonly features: FeatureGates;

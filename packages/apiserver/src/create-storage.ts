@@ -17,8 +17,8 @@ import { GatedRules } from './versions/gated-rules.ts';
 import { enabledResources } from './versions/runtime-config.ts';
 
 /**
- * Writes to these API groups need an authorization check that is implemented in an optional part. If that part is missing, the groups are
- * not served.
+ * Writes to these API groups need an authorization check that is implemented in an optional part. If that
+ * part is missing, the groups are not served.
  */
 const GUARDED_GROUPS = ['resource.k8s.io'];
 
@@ -40,8 +40,8 @@ export function createStorage(store: Store, context: Context<ApiServerFlags>): S
     ...(flags.envtest || !flags['built-in-metrics-api'] ? [] : METRICS_RESOURCES),
   ];
 
-  // Include all built-in kinds, even those that `--runtime-config` hides from clients, because admission, authorizers and allocators still
-  // read them.
+  // Include all built-in kinds, even those that `--runtime-config` hides from clients, because admission,
+  // authorizers and allocators still read them.
   const objects = new Objects({ ...context, store }, [...builtIn, ...resources]);
   const lookup = new Lookup(objects);
   lookup.cache(Pod).addIndex(BY_NODE, (pod) => [(pod as Pod).spec.nodeName ?? '']);

@@ -35,7 +35,10 @@ export interface FollowedFile {
   readonly apply: (text: string) => Promise<void> | void;
 }
 
-/** Reloads a configuration file while the server runs. An invalid file is ignored, so that a typo cannot lock users out. */
+/**
+ * Reloads a configuration file while the server runs. An invalid file is ignored, so that a typo cannot lock
+ * users out.
+ */
 export function followFile(
   { path, what, text, apply }: FollowedFile,
   { clock, log, signal }: Context<unknown>,

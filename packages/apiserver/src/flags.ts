@@ -5,8 +5,8 @@ import { reviewVersionFlag } from './core/review-version.ts';
 import { PARTS } from './optional/parts.ts';
 
 /**
- * Flag names match upstream's. Only `--grpc-port`, `--envtest`, `--tracing`, `--built-in-metrics-api`, `--etcd-startup-timeout`,
- * `--etcd-fallback-servers` and `--member-logs-endpoint` are specific to kubelab.
+ * Flag names match upstream's. Only `--grpc-port`, `--envtest`, `--tracing`, `--built-in-metrics-api`,
+ * `--etcd-startup-timeout`, `--etcd-fallback-servers` and `--member-logs-endpoint` are specific to kubelab.
  */
 const OWN_FLAGS = {
   // Serving
@@ -298,8 +298,8 @@ const OWN_FLAGS = {
 } as const satisfies FlagSpecs;
 
 /**
- * All flags that have an effect. Each optional part of the server declares its own flags, which are rejected as unknown if that part is not
- * included.
+ * All flags that have an effect. Each optional part of the server declares its own flags, which are rejected
+ * as unknown if that part is not included.
  */
 export const FLAGS = {
   ...OWN_FLAGS,

@@ -234,7 +234,9 @@ const SOUND = [
   { metadata: { generateName: 'n-' }, spec: { finalizers: ['x'] } },
 ];
 
-/** Returns a valid object with one or two values replaced, so that it passes decoding and reaches validation. */
+/**
+ * Returns a valid object with one or two values replaced, so that it passes decoding and reaches validation.
+ */
 function damaged(random: Random): unknown {
   const object = structuredClone(pick(random, SOUND));
   for (let i = 0; i <= random.int(2); i++) {
@@ -306,13 +308,15 @@ test(`SERVE-1 random requests are answered promptly, never with 500 (rerun with 
         0,
         300,
       )} (${asked.type}) → ${response.code} ${response.kind === 'body' ? Buffer.from(wholeBody(response.body)).toString().slice(0, 500) : ''}`;
-    // Kubernetes responds with 500 if a new object has a resourceVersion, or if an apply does not fit the schema.
+    // Kubernetes responds with 500 if a new object has a resourceVersion, or if an apply does not fit the
+    // schema.
     const isExpected =
       [503, 504].includes(response.code) ||
       /resourceVersion should not be set|failed to create typed patch object/.test(told);
     assert.ok(response.code < 500 || isExpected, told);
     const tookMs = performance.now() - startedMs;
-    // Some requests are expected to be slow, because they wait for a future resourceVersion or for a default service account.
+    // Some requests are expected to be slow, because they wait for a future resourceVersion or for a default
+    // service account.
     if (response.code !== 504 && !told.includes('service account'))
       assert.ok(tookMs < REQUEST_MS_MAX, `${tookMs} ms: ${told}`);
   }

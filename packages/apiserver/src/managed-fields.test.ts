@@ -99,7 +99,8 @@ test("kubectl's migration from client-side to server-side apply causes no confli
   assert.deepEqual([applied.code, applied.json.spec.replicas], [200, 2]);
   assert.deepEqual(JSON.parse(applied.json.metadata.annotations[LAST_APPLIED]).spec.replicas, 2);
 
-  // kubectl then takes ownership of the fields that client-side apply owned, by patching `managedFields` directly.
+  // kubectl then takes ownership of the fields that client-side apply owned, by patching `managedFields`
+  // directly.
   const entries = applied.json.metadata.managedFields;
   const client = entries.find(({ manager }: { manager: string }) => manager === 'kubectl-client-side-apply');
   const moved = [{ ...client, manager: 'kubectl', operation: 'Apply' }];

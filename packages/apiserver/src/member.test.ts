@@ -51,7 +51,8 @@ test('two API servers in one process have their own flags and metrics, and stop 
 
   await members[0]?.stop();
   await assert.rejects(ask(first, 'one', '/readyz'), { code: 'ECONNREFUSED' });
-  // A third server fails because its port is in use. It must leave nothing running, and must not remove the second one's endpoint.
+  // A third server fails because its port is in use. It must leave nothing running, and must not remove the
+  // second one's endpoint.
   await assert.rejects(start(second, 'three'), { code: 'EADDRINUSE' });
   assert.equal((await ask(second, 'two', '/readyz')).body, 'ok');
   assert.match(

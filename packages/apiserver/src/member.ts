@@ -43,7 +43,10 @@ export const apiserver: ComponentOptions<typeof FLAGS> = {
   },
 };
 
-/** Components that run inside the API server's process. They are the only clients of the server's gRPC port, which listens on loopback. */
+/**
+ * Components that run inside the API server's process. They are the only clients of the server's gRPC port,
+ * which listens on loopback.
+ */
 export interface Guests {
   readonly tls: TlsFiles;
   /** The server is not ready until this has resolved. */
@@ -73,7 +76,8 @@ export async function startApiServer(context: ComponentContext<typeof FLAGS>, gu
   const server = await ApiServer.create(flags, { store, clock, random, log, metrics, signal });
   onStop(() => server.stop());
 
-  // 2. Start the listeners. They answer health checks immediately, and other requests once the cache is loaded.
+  // 2. Start the listeners. They answer health checks immediately, and other requests once the cache is
+  //    loaded.
   const serving = { pipeline: server.pipeline, upgrade: upgradeHandler(server), tls, clock, log };
   const hsts = flags['strict-transport-security-directives'];
   const grpc = new GrpcListener({ ...serving, tls: guests?.tls ?? tls });
@@ -91,7 +95,8 @@ export async function startApiServer(context: ComponentContext<typeof FLAGS>, gu
   const openGrpc = () =>
     (listening ??= grpc.listen(guests === undefined ? firstAddress : '127.0.0.1', flags['grpc-port']));
   const grpcPort = flags['grpc-port'] || (await openGrpc());
-  // `onStop` callbacks run in reverse order of registration. So `/readyz` fails first, then watches end, and then the listeners close.
+  // `onStop` callbacks run in reverse order of registration. So `/readyz` fails first, then watches end, and
+  // then the listeners close.
   onStop(() => server.objects.cache.closeWatchers());
   onStop(() => server.beginStop());
   const reloadTls = followTls(tls.paths, context, (changed) => {

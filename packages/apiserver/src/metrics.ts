@@ -77,7 +77,9 @@ export interface RequestTimes {
   readonly isDropped: boolean;
 }
 
-/** The series of one kind of request. They are kept, because looking them up costs more than updating them. */
+/**
+ * The series of one kind of request. They are kept, because looking them up costs more than updating them.
+ */
 interface RequestSeries {
   readonly labels: Labels<(typeof WHAT)[number] | 'dry_run'>;
   readonly totals: Map<number, Series>;
@@ -85,8 +87,8 @@ interface RequestSeries {
 }
 
 /**
- * Counts and times requests. Labels only come from served resources, never from raw paths. Otherwise, requests
- * for nonexistent names would create an unbounded number of series.
+ * Counts and times requests. Labels only come from served resources, never from raw paths. Otherwise,
+ * requests for nonexistent names would create an unbounded number of series.
  */
 export class RequestMetrics {
   readonly #deps: RequestMetricsDeps;

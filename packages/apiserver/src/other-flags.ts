@@ -1,12 +1,16 @@
 import { type FlagSpec, type FlagSpecs, KUBERNETES_MINOR } from '@kubelab/component-base';
 
 /**
- * A group of kube-apiserver flags that have no effect here. They are recognized so that existing manifests and scripts work. A value is
- * accepted if it matches this server's behaviour. Any other value is rejected, with `why` as the reason.
+ * A group of kube-apiserver flags that have no effect here. They are recognized so that existing manifests
+ * and scripts work. A value is accepted if it matches this server's behaviour. Any other value is rejected,
+ * with `why` as the reason.
  */
 interface Group {
   readonly why: string;
-  /** The accepted values of each flag, separated by `|`. Boolean flags can be given without a value on the command line. */
+  /**
+   * The accepted values of each flag, separated by `|`. Boolean flags can be given without a value on the
+   * command line.
+   */
   readonly flags: Readonly<Record<string, string>>;
 }
 

@@ -9,7 +9,9 @@ export interface ReloadFamilies {
   readonly info: Metric<'gauge', 'apiserver_id_hash' | 'hash'>;
 }
 
-/** Counts the reloads of a configuration file. The labels let one check that all servers use the same content. */
+/**
+ * Counts the reloads of a configuration file. The labels let one check that all servers use the same content.
+ */
 export class ReloadMetrics {
   readonly #families: ReloadFamilies;
   readonly #context: Context<unknown>;

@@ -75,7 +75,10 @@ export interface ApiServerDeps {
 
 const CONVERSION_SECONDS_MAX = 30;
 
-/** Creates all parts of a server except its listeners. Each part depends only on earlier ones, and takes what it needs from `base`. */
+/**
+ * Creates all parts of a server except its listeners. Each part depends only on earlier ones, and takes what
+ * it needs from `base`.
+ */
 export function createParts(config: Configuration, deps: ApiServerDeps) {
   const { flags } = config;
   const { clock, random, metrics = new Metrics() } = deps;
@@ -262,7 +265,8 @@ export class ApiServer {
   }
 
   /**
-   * Creates the objects that every cluster has, and starts the background workers. `/readyz` succeeds once this and `hook` have finished.
+   * Creates the objects that every cluster has, and starts the background workers. `/readyz` succeeds once
+   * this and `hook` have finished.
    */
   async bootstrap(hook?: () => Promise<void> | undefined): Promise<void> {
     const { store, objects, masterService, aggregator, workers, state, signal, log } = this.#parts;

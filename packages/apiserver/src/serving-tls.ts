@@ -32,7 +32,10 @@ export interface TlsFiles {
   readonly contextFor?: (host: string) => SecureContext | undefined;
 }
 
-/** Session resumption is disabled, so that the client's certificate is verified in every connection's handshake. */
+/**
+ * Session resumption is disabled, so that the client's certificate is verified in every connection's
+ * handshake.
+ */
 export function secureOptionsOf({
   cert,
   key,
@@ -109,7 +112,10 @@ function settingsOf(flags: ApiServerFlags): SecureContextOptions {
   return { ...(ciphers && { ciphers }), ...(ecdhCurve && { ecdhCurve }) };
 }
 
-/** Converts the standard name of a cipher suite to OpenSSL's. As in Go, the suites of TLS 1.3 cannot be chosen. */
+/**
+ * Converts the standard name of a cipher suite to OpenSSL's. As in Go, the suites of TLS 1.3 cannot be
+ * chosen.
+ */
 function openSslCipher(suite: string): string[] {
   const name = suite
     .replace(/^TLS_(RSA_WITH_)?|WITH_|CBC_|(?<=WITH_CHACHA20_POLY1305)_SHA256/g, '')
@@ -121,8 +127,8 @@ function openSslCipher(suite: string): string[] {
 }
 
 /**
- * Calls `apply` when a file has changed, or when the returned function is called. If the files are invalid, for
- * example while only one of a pair is replaced, nothing changes.
+ * Calls `apply` when a file has changed, or when the returned function is called. If the files are invalid,
+ * for example while only one of a pair is replaced, nothing changes.
  */
 export function followTls(
   paths: Iterable<string>,

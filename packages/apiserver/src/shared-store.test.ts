@@ -1,4 +1,7 @@
-/** Tests with etcd data that other programs have changed: restored from a snapshot, or written by upstream's API server. */
+/**
+ * Tests with etcd data that other programs have changed: restored from a snapshot, or written by upstream's
+ * API server.
+ */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
 import type { KubeObject } from '@kubelab/api';

@@ -1,4 +1,7 @@
-/** Tests the watch events that writes cause. The expected sequences are those of Kubernetes; `npm run test:beside` compares the two. */
+/**
+ * Tests the watch events that writes cause. The expected sequences are those of Kubernetes;
+ * `npm run test:beside` compares the two.
+ */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { KubeObject } from '@kubelab/api';
@@ -21,8 +24,8 @@ const patch = (path: string, body: object) =>
   api.ask(`PATCH ${path}`, { body, type: 'application/merge-patch+json' });
 
 /**
- * Sends the requests, and returns a summary of each watch event: its type, the grace period if the object is being deleted, and the
- * object's finalizers.
+ * Sends the requests, and returns a summary of each watch event: its type, the grace period if the object is
+ * being deleted, and the object's finalizers.
  */
 async function eventsOf(
   collection: string,

@@ -4,8 +4,9 @@ import type { CallNode, ComprehensionNode, Expression } from './syntax/ast.ts';
 import { type CelType, DYN, isOptional } from './types.ts';
 
 /**
- * The cost of each step in cel-go's units (one unit is about 50 ns in cel-go). The runtime cost and the estimated cost use the same
- * formulas. The runtime cost uses the actual sizes of values. The estimate uses the maximum sizes that the schema allows.
+ * The cost of each step in cel-go's units (one unit is about 50 ns in cel-go). The runtime cost and the
+ * estimated cost use the same formulas. The runtime cost uses the actual sizes of values. The estimate uses
+ * the maximum sizes that the schema allows.
  */
 
 export const COST = { name: 1, list: 10, map: 30, struct: 40 } as const;
@@ -88,8 +89,8 @@ const BY_FUNCTION: Readonly<Record<string, Formula>> = {
 };
 
 /**
- * Returns the cost of a call. `sizes` contains the size of the target, followed by the sizes of the arguments. Numbers and booleans have
- * size 1.
+ * Returns the cost of a call. `sizes` contains the size of the target, followed by the sizes of the
+ * arguments. Numbers and booleans have size 1.
  */
 export function callCost(name: string, overload: string, sizes: readonly number[]): CallCost {
   return formulaOf(name, overload)?.(sizes) ?? ONE;
@@ -100,7 +101,10 @@ export function formulaOf(name: string, overload: string): Formula | undefined {
   return ownValue(BY_OVERLOAD, overload) ?? ownValue(BY_FUNCTION, name);
 }
 
-/** For these overloads, cel-go's cost estimate uses the size of the argument, although the runtime cost uses the size of the target. */
+/**
+ * For these overloads, cel-go's cost estimate uses the size of the argument, although the runtime cost uses
+ * the size of the target.
+ */
 const ESTIMATED_BY_ARGUMENT = new Set(['starts_with_string', 'ends_with_string']);
 
 interface Estimate {
@@ -109,13 +113,16 @@ interface Estimate {
   readonly size?: number;
   /** The size of each list item or map value. */
   readonly itemSize?: number;
-  /** The type that the schema declares, if the value comes directly from a variable. This type specifies the value's maximum size. */
+  /**
+   * The type that the schema declares, if the value comes directly from a variable. This type specifies the
+   * value's maximum size.
+   */
   readonly declared?: CelType | undefined;
 }
 
 /**
- * Returns the worst-case cost of a checked expression, assuming that variables are as large as their types allow. For a schema's validation
- * rule, `self` is the type of the value being validated.
+ * Returns the worst-case cost of a checked expression, assuming that variables are as large as their types
+ * allow. For a schema's validation rule, `self` is the type of the value being validated.
  */
 export function estimateCost(root: Expression, self?: CelType): number {
   return estimate(root, new Map(self === undefined ? [] : [[SELF, { cost: 0, declared: self }]])).cost;
@@ -229,8 +236,9 @@ function estimateFold(node: ComprehensionNode, locals: Locals): Estimate {
 /**
  * Reports whether a list or map is computed rather than read from a variable's field.
  *
- * This affects the cost estimate, because upstream looks up item sizes by their path from `self`. A computed value has an empty path, so
- * upstream assumes that its items are as large as `self`. If `self` is an object, that size is zero. Published CRDs rely on this behaviour.
+ * This affects the cost estimate, because upstream looks up item sizes by their path from `self`. A computed
+ * value has an empty path, so upstream assumes that its items are as large as `self`. If `self` is an object,
+ * that size is zero. Published CRDs rely on this behaviour.
  */
 function isComputed(range: Expression): boolean {
   if (range.kind === 'call') return range.name !== '_[_]';

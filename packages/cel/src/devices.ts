@@ -1,4 +1,7 @@
-/** CEL expressions that select devices, with the variable `device` (upstream: `k8s.io/dynamic-resource-allocation/cel`). */
+/**
+ * CEL expressions that select devices, with the variable `device` (upstream:
+ * `k8s.io/dynamic-resource-allocation/cel`).
+ */
 import type { DeepReadonly, Device, DeviceAttribute } from '@kubelab/api';
 import { COST_PER_CALL_MAX, Environment, type Program } from './environment.ts';
 import { CompileError, EvaluationError } from './errors.ts';
@@ -35,7 +38,10 @@ const plain = new Environment({ variables: { text: DYN } });
 const toQuantity = plain.compile('quantity(text)');
 const toVersion = plain.compile('semver(text)');
 
-/** Compiles a device selector. Throws a CompileError if it is invalid, or a TypeError if its result cannot be a boolean. */
+/**
+ * Compiles a device selector. Throws a CompileError if it is invalid, or a TypeError if its result cannot be
+ * a boolean.
+ */
 function compile(expression: string): Program {
   const program = environment.compile(expression);
   if (program.type.kind !== 'bool' && !isDynamic(program.type))
@@ -49,8 +55,8 @@ export function highestCostOf(expression: string): number {
 }
 
 /**
- * The reason for rejecting a new CEL expression. `invalid` means that it does not compile, and `forbidden` that its estimated cost is too
- * high.
+ * The reason for rejecting a new CEL expression. `invalid` means that it does not compile, and `forbidden`
+ * that its estimated cost is too high.
  */
 export type SelectorProblem = { readonly invalid: string } | { readonly forbidden: string };
 
@@ -72,12 +78,15 @@ const EXPRESSIONS_MAX = 1_000;
 export class DeviceSelectors {
   readonly #programs = new Map<string, Program | Error>();
   /**
-   * Caches each device's CEL value together with its driver. The driver is needed because informers deduplicate equal objects, so several
-   * drivers can share one device object.
+   * Caches each device's CEL value together with its driver. The driver is needed because informers
+   * deduplicate equal objects, so several drivers can share one device object.
    */
   readonly #values = new WeakMap<object, { readonly driver: string; readonly value: CelValue }>();
 
-  /** Whether the expression selects the device. Throws if it cannot be evaluated, for example because the device lacks an attribute. */
+  /**
+   * Whether the expression selects the device. Throws if it cannot be evaluated, for example because the
+   * device lacks an attribute.
+   */
   matches(expression: string, driver: string, device: SelectableDevice): boolean {
     const program = this.#compile(expression);
     if (program instanceof Error) throw program;

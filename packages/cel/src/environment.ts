@@ -23,7 +23,10 @@ export interface EnvironmentOptions {
   readonly structType?: (name: string) => CelType | undefined;
 }
 
-/** Variable values by name. A value given as a function is lazy: the function is called only if the expression uses the variable. */
+/**
+ * Variable values by name. A value given as a function is lazy: the function is called only if the expression
+ * uses the variable.
+ */
 export type Variables = Readonly<Record<string, CelValue | (() => CelValue)>>;
 
 export interface Evaluation {
@@ -44,8 +47,8 @@ export class Environment {
   }
 
   /**
-   * Compiles an expression. If it is invalid, throws a CompileError whose message is the text that upstream prints after
-   * `compilation failed: `.
+   * Compiles an expression. If it is invalid, throws a CompileError whose message is the text that upstream
+   * prints after `compilation failed: `.
    */
   compile(source: string): Program {
     let root: Expression;
@@ -76,13 +79,18 @@ export class Program {
     this.#step = toSteps(root);
   }
 
-  /** Evaluates the expression. Throws EvaluationError if evaluation fails, or CostLimitError if the cost exceeds `costMax`. */
+  /**
+   * Evaluates the expression. Throws EvaluationError if evaluation fails, or CostLimitError if the cost
+   * exceeds `costMax`.
+   */
   evaluate(variables: Variables, costMax = COST_PER_CALL_MAX): Evaluation {
     const run = new Run(variables, costMax);
     return { value: this.#step(run), cost: run.cost };
   }
 
-  /** The highest possible cost, with variables as large as their types allow; Infinity if they have no limit. */
+  /**
+   * The highest possible cost, with variables as large as their types allow; Infinity if they have no limit.
+   */
   get costMax(): number {
     return estimateCost(this.#root, this.#self);
   }

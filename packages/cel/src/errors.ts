@@ -1,9 +1,15 @@
-/** An error during evaluation, such as a missing key or a division by zero. `&&`, `||`, `all` and `exists` can ignore it. */
+/**
+ * An error during evaluation, such as a missing key or a division by zero. `&&`, `||`, `all` and `exists` can
+ * ignore it.
+ */
 export class EvaluationError extends Error {
   override readonly name: string = 'EvaluationError';
 }
 
-/** Thrown when an expression exceeds its cost limit. CEL operators such as `||` and `&&` cannot absorb this error. */
+/**
+ * Thrown when an expression exceeds its cost limit. CEL operators such as `||` and `&&` cannot absorb this
+ * error.
+ */
 export class CostLimitError extends Error {
   override readonly name = 'CostLimitError';
   constructor() {

@@ -33,7 +33,10 @@ export type Step = (run: Run) => CelValue;
 export class Run {
   readonly #variables: Readonly<Record<string, CelValue | (() => CelValue)>>;
   readonly #costMax: number;
-  /** The values of comprehension variables, by index. An error is stored like a value, and is only thrown when the variable is used. */
+  /**
+   * The values of comprehension variables, by index. An error is stored like a value, and is only thrown when
+   * the variable is used.
+   */
   readonly locals: (CelValue | EvaluationError)[] = [];
   cost = 0;
 
@@ -47,7 +50,10 @@ export class Run {
     if (this.cost > this.#costMax) throw new CostLimitError();
   }
 
-  /** Returns a variable's value. A variable given as a function is evaluated lazily, only if the expression uses it. */
+  /**
+   * Returns a variable's value. A variable given as a function is evaluated lazily, only if the expression
+   * uses it.
+   */
   variable(name: string): CelValue {
     const value = Object.hasOwn(this.#variables, name) ? this.#variables[name] : undefined;
     if (value === undefined) throw new EvaluationError(`no such attribute(s): ${name}`);
@@ -152,7 +158,10 @@ function call(node: CallNode, places: Places): Step {
   };
 }
 
-/** Compiles a call for which the checker found exactly one overload, so that none has to be selected at run time. */
+/**
+ * Compiles a call for which the checker found exactly one overload, so that none has to be selected at run
+ * time.
+ */
 function callOne({ name, id, run: apply }: Overload, steps: readonly Step[]): Step {
   const formula = formulaOf(name, id);
   const [a, b] = steps;
@@ -178,7 +187,10 @@ const fits = ({ args }: Overload, values: readonly CelValue[]): boolean =>
 const isAccumulator = (node: Expression | undefined): boolean =>
   node?.kind === 'identifier' && node.name.startsWith('@');
 
-/** Appends items to a comprehension's accumulator in place. No copy is needed, because nothing else references the accumulator. */
+/**
+ * Appends items to a comprehension's accumulator in place. No copy is needed, because nothing else references
+ * the accumulator.
+ */
 function append(accumulated: Step, more: Step): Step {
   return (run) => {
     const list = accumulated(run) as CelValue[];
@@ -194,7 +206,8 @@ function asBool(value: CelValue): boolean {
 }
 
 /**
- * Implements `||` if `decisive` is true, and `&&` if it is false. If one operand determines the result, an error in the other is ignored.
+ * Implements `||` if `decisive` is true, and `&&` if it is false. If one operand determines the result, an
+ * error in the other is ignored.
  */
 function either(left: Step, right: Step, decisive: boolean): Step {
   return (run) => {
@@ -224,7 +237,10 @@ function notStrictlyFalse(condition: Step): Step {
   };
 }
 
-/** Compiles an item of a list, map or struct. The step returns undefined for an optional item that has no value. */
+/**
+ * Compiles an item of a list, map or struct. The step returns undefined for an optional item that has no
+ * value.
+ */
 function itemStep(node: Item, places: Places): (run: Run) => CelValue | undefined {
   const step = toSteps(node.value, places);
   if (!node.isOptional) return step;

@@ -17,8 +17,9 @@ import {
 } from './values.ts';
 
 /**
- * Converts a JSON value to a CEL value of the given type. An object's fields are converted lazily, when the expression reads them, so
- * unread parts of a large object cost nothing. If the type is unknown, whole numbers become ints.
+ * Converts a JSON value to a CEL value of the given type. An object's fields are converted lazily, when the
+ * expression reads them, so unread parts of a large object cost nothing. If the type is unknown, whole
+ * numbers become ints.
  */
 export function fromJson(json: unknown, type: CelType = DYN): CelValue {
   if (json === null || json === undefined) return null;
@@ -108,7 +109,10 @@ class JsonStruct extends CelStruct {
   }
 }
 
-/** Converts the result of an expression to JSON. Throws EvaluationError for an integer that a double would round. */
+/**
+ * Converts the result of an expression to JSON. Throws EvaluationError for an integer that a double would
+ * round.
+ */
 export function toJson(value: CelValue): unknown {
   if (typeof value === 'bigint') return exactNumber(value);
   if (value === null || typeof value !== 'object') return value;
@@ -145,7 +149,10 @@ const SPELLINGS: Readonly<Record<string, string>> = {
   '/': '__slash__',
 };
 
-/** Escapes a property name for use in a CEL expression. Returns undefined if the name contains characters that cannot be escaped. */
+/**
+ * Escapes a property name for use in a CEL expression. Returns undefined if the name contains characters that
+ * cannot be escaped.
+ */
 export function escapeField(name: string): string | undefined {
   if (!/^[A-Za-z_./-][\w./-]*$/.test(name)) return undefined;
   if (isKeyword(name)) return `__${name}__`;

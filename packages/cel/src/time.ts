@@ -49,7 +49,10 @@ export function formatTimestamp({ nanos }: Timestamp): string {
   return `${seconds}${digits === '' ? '' : `.${digits}`}Z`;
 }
 
-/** Returns a Date whose UTC fields show the local time in a zone. The zone is a name (`Europe/Berlin`) or an offset (`+02:00`). */
+/**
+ * Returns a Date whose UTC fields show the local time in a zone. The zone is a name (`Europe/Berlin`) or an
+ * offset (`+02:00`).
+ */
 export function dateIn({ nanos }: Timestamp, zone = 'UTC'): Date {
   const timeMs = Number(nanos / 1_000_000n);
   return new Date(timeMs + offsetMs(timeMs, zone));

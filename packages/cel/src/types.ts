@@ -1,4 +1,7 @@
-/** CEL's types. Each simple type is a singleton. Types derived from a schema also carry size limits for their values. */
+/**
+ * CEL's types. Each simple type is a singleton. Types derived from a schema also carry size limits for their
+ * values.
+ */
 export interface CelType {
   readonly kind: TypeKind;
   /** The name of a struct, an opaque type or a type parameter. */

@@ -91,7 +91,10 @@ export abstract class CelMap {
   }
 }
 
-/** A map that is created by an expression. An int, a uint and a double with the same integer value are the same key. */
+/**
+ * A map that is created by an expression. An int, a uint and a double with the same integer value are the
+ * same key.
+ */
 export class LiteralMap extends CelMap {
   readonly #entries = new Map<unknown, { key: CelValue; value: CelValue }>();
 
@@ -153,7 +156,10 @@ export const isList = (value: CelValue): value is readonly CelValue[] => Array.i
 
 const LIST_ITEMS = new WeakMap<readonly CelValue[], Pick<CelType, 'listType' | 'listMapKeys'>>();
 
-/** Marks a list whose `x-kubernetes-list-type` is `set` or `map`. The order of items is ignored when such lists are compared. */
+/**
+ * Marks a list whose `x-kubernetes-list-type` is `set` or `map`. The order of items is ignored when such
+ * lists are compared.
+ */
 export function markList(list: readonly CelValue[], type: CelType): void {
   if (type.listType === 'set' || type.listType === 'map') LIST_ITEMS.set(list, type);
 }
@@ -229,7 +235,10 @@ function areListsEqual(a: readonly CelValue[], b: readonly CelValue[]): boolean 
   return a.every((item) => b.some((other) => isEqual(item, other)));
 }
 
-/** Implements `+` for lists. Lists whose `x-kubernetes-list-type` is `set` or `map` are merged without duplicates. */
+/**
+ * Implements `+` for lists. Lists whose `x-kubernetes-list-type` is `set` or `map` are merged without
+ * duplicates.
+ */
 export function joinLists(a: readonly CelValue[], b: readonly CelValue[]): readonly CelValue[] {
   const kind = LIST_ITEMS.get(a);
   if (kind === undefined) return [...a, ...b];
@@ -252,7 +261,10 @@ function asNumbers(a: CelValue, b: CelValue): [bigint | number, bigint | number]
   return isNumber(x) && isNumber(y) ? [x, y] : undefined;
 }
 
-/** JavaScript compares a bigint and a number exactly. NaN is neither less than, equal to nor greater than any number. */
+/**
+ * JavaScript compares a bigint and a number exactly. NaN is neither less than, equal to nor greater than any
+ * number.
+ */
 function compareNumbers(a: bigint | number, b: bigint | number): number {
   if (a < b) return -1;
   if (a > b) return 1;

@@ -7,10 +7,16 @@ import { UsageError } from '@kubelab/component-base';
 import { freeBytes } from '@kubelab/lab/images';
 import { temporaryFolder } from './removed-at-end.ts';
 
-/** The temporary copy may use at most this fraction of the free disk space. The rest is needed to unpack the archive. */
+/**
+ * The temporary copy may use at most this fraction of the free disk space. The rest is needed to unpack the
+ * archive.
+ */
 const DISK_SHARE_MAX = 0.5;
 
-/** Calls `use` with a path that can be read more than once. A pipe, such as `<(docker save web:1)`, is copied to a temporary file first. */
+/**
+ * Calls `use` with a path that can be read more than once. A pipe, such as `<(docker save web:1)`, is copied
+ * to a temporary file first.
+ */
 export async function withArchiveFile<T>(path: string, use: (file: string) => Promise<T>): Promise<T> {
   const found = await stat(path);
   if (found.isFile() || found.isDirectory()) return use(path);

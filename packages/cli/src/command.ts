@@ -11,9 +11,15 @@ import { FILES, labs, type Suggestions } from './suggestions.ts';
 
 /** A subcommand of `kubelab`. */
 export interface Command {
-  /** Runs the command and returns its exit code. It first calls `check` with the value of `--name`, if it has one. */
+  /**
+   * Runs the command and returns its exit code. It first calls `check` with the value of `--name`, if it has
+   * one.
+   */
   run(argv: readonly string[], check?: (lab: string) => Promise<void>): Promise<number>;
-  /** Describes the command's flags and arguments for shell completion. If it is not set, the shell completes file names. */
+  /**
+   * Describes the command's flags and arguments for shell completion. If it is not set, the shell completes
+   * file names.
+   */
   readonly syntax?: Syntax;
 }
 
@@ -22,15 +28,18 @@ export interface Syntax {
   readonly wordsMax: number;
   readonly suggest: Suggestions;
   /**
-   * Returns the syntax of the arguments that follow `words`. Only commands with subcommands have this method. Their `flags` property
-   * contains the flags of all subcommands.
+   * Returns the syntax of the arguments that follow `words`. Only commands with subcommands have this method.
+   * Their `flags` property contains the flags of all subcommands.
    */
   after?(words: readonly string[]): Syntax;
 }
 
 export type CommandTable = Readonly<Record<string, { readonly summary: string; load(): Promise<Command> }>>;
 
-/** A command's flags. `suggest` provides shell completions for a flag's value. String flags complete file names by default. */
+/**
+ * A command's flags. `suggest` provides shell completions for a flag's value. String flags complete file
+ * names by default.
+ */
 export type CommandFlags = Readonly<Record<string, FlagSpec & { readonly suggest?: Suggestions }>>;
 
 export interface CommandSpec<S extends CommandFlags> {

@@ -16,8 +16,8 @@ const REMEDIES: readonly (readonly [RegExp, string])[] = [
 ];
 
 /**
- * Returns the next step after a file system error, or undefined for other errors. It reads the message, because
- * such errors also arrive as text from child processes.
+ * Returns the next step after a file system error, or undefined for other errors. It reads the message,
+ * because such errors also arrive as text from child processes.
  */
 export async function diskHint(error: unknown): Promise<string | undefined> {
   const message = errorMessage(error);

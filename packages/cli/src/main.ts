@@ -12,7 +12,10 @@ import { DISK_FULL, diskHint } from './disk-errors.ts';
 import { flushOutput, outliveReaders } from './output.ts';
 import { asCalled, forCompose } from './terminal.ts';
 
-/** Runs a command or one of the lab's programs. Exit codes: 0 for success, 1 for a failure, 2 for a usage error. */
+/**
+ * Runs a command or one of the lab's programs. Exit codes: 0 for success, 1 for a failure, 2 for a usage
+ * error.
+ */
 export async function main(argv: readonly string[]): Promise<number> {
   const [name = '', ...rest] = argv;
   if (!COMPONENTS.includes(name)) outliveReaders();
@@ -44,7 +47,9 @@ export async function main(argv: readonly string[]): Promise<number> {
   }
 }
 
-/** After `minikube docker-env`, DOCKER_HOST points to a node. Labs are still managed with the host's engine. */
+/**
+ * After `minikube docker-env`, DOCKER_HOST points to a node. Labs are still managed with the host's engine.
+ */
 function leaveNodeEngine(): void {
   const { DOCKER_HOST } = toHostEngine(process.env);
   if (DOCKER_HOST === undefined) delete process.env.DOCKER_HOST;
@@ -99,7 +104,8 @@ async function checkVersion(name: string): Promise<void> {
 /** Runs the command that this process was started with. */
 export async function start(): Promise<void> {
   const code = await main(process.argv.slice(2));
-  // Do not exit if this process runs a component, because a component keeps running after `main` has returned.
+  // Do not exit if this process runs a component, because a component keeps running after `main` has
+  // returned.
   if (code === 0 && COMPONENTS.includes(process.argv[2] ?? '')) return;
   await flushOutput();
   process.exit(code);

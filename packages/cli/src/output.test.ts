@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { run } from '@kubelab/lab/processes';
 
-/** Runs `lines` as a Node.js script whose output is piped into `after`. Returns the output lines, followed by the exit code. */
+/**
+ * Runs `lines` as a Node.js script whose output is piped into `after`. Returns the output lines, followed by
+ * the exit code.
+ */
 async function piped(lines: string, after: string): Promise<string[]> {
   const script = `const output = await import(${JSON.stringify(import.meta.resolve('./output.ts'))});
     output.outliveReaders(); ${lines}; await output.flushOutput(); process.exit(0);`;

@@ -5,7 +5,9 @@ import { removeTreeSync } from '@kubelab/component-base/remove-tree';
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 const paths = new Set<string>();
 
-/** Removes the file or folder when the result is disposed, or earlier if the process exits or gets a signal. */
+/**
+ * Removes the file or folder when the result is disposed, or earlier if the process exits or gets a signal.
+ */
 export function removedAtEnd(path: string): Disposable & { readonly path: string } {
   if (paths.size === 0) {
     for (const signal of SIGNALS) process.prependListener(signal, onSignal);

@@ -1,5 +1,6 @@
 /**
- * The interface through which lab operations report progress. OPS-1: operations never print, so the caller decides what is shown and where.
+ * The interface through which lab operations report progress. OPS-1: operations never print, so the caller
+ * decides what is shown and where.
  */
 import type { LabPlan } from '@kubelab/lab/plan';
 
@@ -23,8 +24,8 @@ export interface Step {
   readonly title: string;
   readonly isSkipped?: boolean;
   /**
-   * Runs the step. The step calls `progress` to report what it is waiting for. To end as skipped instead of failed, it calls `skip` with
-   * the reason.
+   * Runs the step. The step calls `progress` to report what it is waiting for. To end as skipped instead of
+   * failed, it calls `skip` with the reason.
    */
   run(progress: (line: string) => void, skip: (reason: string) => void): Promise<unknown>;
 }

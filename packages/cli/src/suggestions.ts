@@ -2,8 +2,8 @@
 import { LabFolder, labNames, openCompose } from '@kubelab/lab';
 
 /**
- * Returns completion candidates, such as the names of existing labs or nodes. `lab` is the value of `--name`, and `words` are the arguments
- * before the one being completed.
+ * Returns completion candidates, such as the names of existing labs or nodes. `lab` is the value of `--name`,
+ * and `words` are the arguments before the one being completed.
  */
 export type Source = (
   lab: string,

@@ -14,7 +14,10 @@ import type { Reporter, Step } from './reporter.ts';
 /** 128 plus the number of SIGINT, as shells report it. */
 const INTERRUPTED = 130;
 
-/** Returns the command that starts kubelab from the current folder. `./kubelab` only works inside the checkout. */
+/**
+ * Returns the command that starts kubelab from the current folder. `./kubelab` only works inside the
+ * checkout.
+ */
 export function kubelabHere(): string {
   if (mountedProject() !== undefined) return isComposeShell() ? 'kubelab' : COMPOSE_KUBELAB;
 
@@ -25,7 +28,10 @@ export function kubelabHere(): string {
   return isElsewhere && launcher !== undefined ? shellQuote(launcher) : KUBELAB;
 }
 
-/** Rewrites the commands in a message to match how kubelab was started: `./kubelab up` in a checkout, `npx kubelab up` under npx. */
+/**
+ * Rewrites the commands in a message to match how kubelab was started: `./kubelab up` in a checkout,
+ * `npx kubelab up` under npx.
+ */
 export function asCalled(message: string): string {
   // Leave the message unchanged in a lesson's terminal inside the lab, where this variable is set.
   if (process.env.KUBELAB_WITHIN_LESSON !== undefined) return message;
@@ -33,7 +39,10 @@ export function asCalled(message: string): string {
   return message.replaceAll(/"kubelab (?=[a-z])/g, () => `"${kubelabHere()} `);
 }
 
-/** In Compose's tool containers, rewrites the quoted commands and the paths in a message for the user's terminal. */
+/**
+ * In Compose's tool containers, rewrites the quoted commands and the paths in a message for the user's
+ * terminal.
+ */
 export function forCompose(message: string): string {
   const project = mountedProject();
   if (project === undefined) return message;
@@ -76,7 +85,9 @@ export function hasTerminal(): boolean {
   return isatty(0) && isatty(2);
 }
 
-/** Throws unless the user agrees to a loss of data. Without a terminal, the error ends with `withoutAsking`. */
+/**
+ * Throws unless the user agrees to a loss of data. Without a terminal, the error ends with `withoutAsking`.
+ */
 export async function confirmLoss(warning: string, question: string, withoutAsking = ''): Promise<void> {
   if (!hasTerminal()) throw new Error(`${warning} ${withoutAsking}`);
 
@@ -99,7 +110,10 @@ export function exitOnInterrupt(unfinished: string): Disposable {
   return { [Symbol.dispose]: () => void process.removeListener('SIGINT', exit) };
 }
 
-/** Shows progress on `out`, and warnings on stderr. `unfinished` builds the message to print if the user interrupts the lab's startup. */
+/**
+ * Shows progress on `out`, and warnings on stderr. `unfinished` builds the message to print if the user
+ * interrupts the lab's startup.
+ */
 export function terminalReporter(
   out: NodeJS.WriteStream = process.stdout,
   unfinished = partlyStarted,

@@ -6,8 +6,8 @@ import { join, resolve } from 'node:path';
 import { harmless } from '@kubelab/component-base/errors';
 
 /**
- * Docker Desktop and colima create these folders in the home folder. While the container engine is stopped, they are the only sign that it
- * runs in a virtual machine.
+ * Docker Desktop and colima create these folders in the home folder. While the container engine is stopped,
+ * they are the only sign that it runs in a virtual machine.
  */
 const VM_FOLDERS = ['.docker/desktop', '.colima'];
 const SYSTEM_TEMPORARY = /^(\/private)?(\/tmp$|\/var\/folders\/)/;
@@ -20,8 +20,9 @@ export function userCache(): string {
 /**
  * Creates a folder for a temporary lab, normally in the system's temporary folder.
  *
- * If the container engine may run in a virtual machine, the folder is created in the user's cache instead, unless the user has set
- * `TMPDIR`. Containers must mount the folder, and the VM may have access only to the home folder.
+ * If the container engine may run in a virtual machine, the folder is created in the user's cache instead,
+ * unless the user has set `TMPDIR`. Containers must mount the folder, and the VM may have access only to the
+ * home folder.
  */
 export async function temporaryLabFolder(prefix: string, platform = process.platform): Promise<string> {
   const mayUseVm = platform === 'darwin' || VM_FOLDERS.some((name) => existsSync(join(homedir(), name)));

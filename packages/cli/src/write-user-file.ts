@@ -6,9 +6,9 @@ import { renameDurably } from '@kubelab/component-base/durable-files';
 import { expecting, ifMissing, naming } from '@kubelab/component-base/errors';
 
 /**
- * Writes a file with mode 0600 to a path that the user has chosen. A regular file is replaced atomically, and symlinks to it are preserved.
- * Devices, pipes and bind mounts are written in place, because a rename would destroy them or fail. `prepare` can change the new file's
- * owner and mode before the rename.
+ * Writes a file with mode 0600 to a path that the user has chosen. A regular file is replaced atomically, and
+ * symlinks to it are preserved. Devices, pipes and bind mounts are written in place, because a rename would
+ * destroy them or fail. `prepare` can change the new file's owner and mode before the rename.
  */
 export async function writeUserFile(
   path: string,
@@ -38,8 +38,8 @@ export async function writeUserFile(
 }
 
 /**
- * Returns the stream of this process that a path such as `/dev/stdout` refers to, if any. Such a path must not be replaced, even if the
- * stream is redirected to a file.
+ * Returns the stream of this process that a path such as `/dev/stdout` refers to, if any. Such a path must
+ * not be replaced, even if the stream is redirected to a file.
  */
 export function ownStream(path: string): 'stdout' | 'stderr' | 'other' | undefined {
   const name = /^\/(?:dev|dev\/fd|proc\/self\/fd)\/(stdout|stderr|stdin|\d+)$/.exec(resolve(path))?.[1];

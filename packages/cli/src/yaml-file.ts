@@ -1,17 +1,23 @@
 /**
- * Reads user-written YAML. Every scalar except null is kept as a string, so `1.10` does not become 1.1. This also ensures that a file that
- * is written back has the same meaning in every YAML version.
+ * Reads user-written YAML. Every scalar except null is kept as a string, so `1.10` does not become 1.1. This
+ * also ensures that a file that is written back has the same meaning in every YAML version.
  */
 import { errorMessage, UsageError } from '@kubelab/component-base';
 import { withLineFeeds } from '@kubelab/component-base/text';
 import { Composer, CST, type Document, isScalar, Lexer, LineCounter, Parser, visit } from 'yaml';
 
-/** Limits on nesting, tokens and aliases. A small file with too many of these can cost the parser a lot of time and memory. */
+/**
+ * Limits on nesting, tokens and aliases. A small file with too many of these can cost the parser a lot of
+ * time and memory.
+ */
 const NESTING_MAX = 100;
 const TOKENS_MAX = 200_000;
 const ALIASES_MAX = 1000;
 
-/** Parses the documents in a file. Throws a usage error that names the file. Like kubectl, it accepts duplicate keys. */
+/**
+ * Parses the documents in a file. Throws a usage error that names the file. Like kubectl, it accepts
+ * duplicate keys.
+ */
 export function yamlDocuments(text: string, file: string): Document.Parsed[] {
   const lines = new LineCounter();
   const composer = new Composer({
@@ -38,7 +44,9 @@ export function yamlValues(text: string, file: string): unknown[] {
     .filter((value) => value !== null);
 }
 
-/** Parses YAML that contains a single document and returns its value. A leading or trailing `---` is accepted. */
+/**
+ * Parses YAML that contains a single document and returns its value. A leading or trailing `---` is accepted.
+ */
 export function yamlValue(text: string, file: string): unknown {
   const values = yamlValues(text, file);
   if (values.length > 1) throw new UsageError(`${file} contains ${values.length} documents; expected one`);

@@ -9,21 +9,27 @@ export interface ConfigKind {
   readonly kind: string;
   readonly flags: FlagSpecs;
   /**
-   * Maps field paths, such as `clientConnection.kubeconfig`, to flag names. Only needed if the flag's name cannot be derived from the
-   * field's name.
+   * Maps field paths, such as `clientConnection.kubeconfig`, to flag names. Only needed if the flag's name
+   * cannot be derived from the field's name.
    */
   readonly renamed: Readonly<Record<string, string>>;
-  /** Functions that convert a field's value to a flag value (a string or a list). By default, a map becomes a list of `key=value` items. */
+  /**
+   * Functions that convert a field's value to a flag value (a string or a list). By default, a map becomes a
+   * list of `key=value` items.
+   */
   readonly converted?: Readonly<Record<string, (value: never) => unknown>>;
-  /** Fields that support only one value. They are reported as ignored only if the file sets a different one. */
+  /**
+   * Fields that support only one value. They are reported as ignored only if the file sets a different one.
+   */
   readonly fixed?: Fields;
   /** Throws if the configuration has an unsupported setting that cannot safely be ignored. */
   readonly check?: (config: Fields) => void;
 }
 
 /**
- * Returns a parser for a component's configuration file. In a file without a `kind`, the keys are flag names. In a file with a `kind`, only
- * the fields that correspond to flags are read. A drop-in file is a JSON merge patch for the fields of `base`.
+ * Returns a parser for a component's configuration file. In a file without a `kind`, the keys are flag names.
+ * In a file with a `kind`, only the fields that correspond to flags are read. A drop-in file is a JSON merge
+ * patch for the fields of `base`.
  */
 export function configReader({
   kind,
@@ -67,7 +73,10 @@ function parsed(text: string): Fields {
   return config;
 }
 
-/** Reports whether a field holds a zero value, which kubeadm writes for each field that should keep its default. */
+/**
+ * Reports whether a field holds a zero value, which kubeadm writes for each field that should keep its
+ * default.
+ */
 function isUnset(value: unknown): boolean {
   return value === '' || value === 0 || value === '0s';
 }

@@ -10,8 +10,8 @@ interface Context extends RuntimeDeps {
 }
 
 /**
- * Creates the API client for a component that runs on every node. The client picks an API server at random to spread the load, and is
- * closed when the component stops.
+ * Creates the API client for a component that runs on every node. The client picks an API server at random to
+ * spread the load, and is closed when the component stops.
  */
 export async function connectFromNode(
   { flags, onStop, clock, log, random, metrics }: Context,

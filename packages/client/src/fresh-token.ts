@@ -1,6 +1,6 @@
 /**
- * Provides tokens that change while a process runs, from a token file that is rewritten or from an exec plugin (`users[].user.exec` in a
- * kubeconfig).
+ * Provides tokens that change while a process runs, from a token file that is rewritten or from an exec
+ * plugin (`users[].user.exec` in a kubeconfig).
  */
 import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
@@ -35,8 +35,8 @@ export interface ExecCredential {
 export type Cached<T> = (() => Promise<T>) & { readonly expire: () => void };
 
 /**
- * Returns a function that reads the token from `file` and caches it for a minute. If the file can no longer be read, the last token is
- * used.
+ * Returns a function that reads the token from `file` and caches it for a minute. If the file can no longer
+ * be read, the last token is used.
  */
 export function tokenOfFile(file: string, clock: Clock): Cached<string | undefined> {
   let token: string | undefined;
@@ -55,8 +55,8 @@ export function tokenOfFile(file: string, clock: Clock): Cached<string | undefin
 }
 
 /**
- * Returns a function that gets a credential from an exec plugin. The plugin is run again when the credential expires, and concurrent
- * requests share one run.
+ * Returns a function that gets a credential from an exec plugin. The plugin is run again when the credential
+ * expires, and concurrent requests share one run.
  */
 export function credentialOfProgram(
   exec: ExecConfig,
@@ -91,8 +91,8 @@ async function run(exec: ExecConfig, folder: string, cluster: object): Promise<E
   const output = await new Promise<string>((resolve, reject) => {
     execFile(program, args ?? [], options, (error, stdout, stderr) => {
       if (error === null) return resolve(stdout);
-      // EACCES can also mean that the program is missing. The search fails with EACCES if PATH includes a folder that the user cannot read,
-      // which is common after `su`.
+      // EACCES can also mean that the program is missing. The search fails with EACCES if PATH includes a
+      // folder that the user cannot read, which is common after `su`.
       const isMissing = error.code === 'ENOENT' || (error.code === 'EACCES' && !program.includes('/'));
       const why = isMissing ? `executable ${command} not found` : stderr.trim() || errorMessage(error);
       const hint = isMissing && installHint ? `\n${installHint}` : '';

@@ -38,7 +38,10 @@ const READY_TIMEOUT_MS = 2_000;
 const CLOSED = 'the client was closed';
 const NO_BODY = new Uint8Array(0);
 const FIELD_MANAGER_MAX = 128;
-/** Matches the paths for which API servers do not trace writes: Events, Leases and token requests (which are never stored). */
+/**
+ * Matches the paths for which API servers do not trace writes: Events, Leases and token requests (which are
+ * never stored).
+ */
 const UNTRACED =
   /^\/api\/v1\/namespaces\/[^/]+\/(events|serviceaccounts\/[^/]+\/token)\b|^\/apis\/coordination\./;
 
@@ -50,9 +53,9 @@ const PATCH_CONTENT_TYPE: Readonly<Record<PatchType, string>> = {
 };
 
 /**
- * Creates a client for a list of API servers. Each URL starts with `https://` (REST) or `grpcs://` (gRPC). The client stays with one server
- * until that server fails. `transport/call.ts` decides which calls are retried, and `transport/servers.ts` chooses the next server. No
- * connection is opened before the first call.
+ * Creates a client for a list of API servers. Each URL starts with `https://` (REST) or `grpcs://` (gRPC).
+ * The client stays with one server until that server fails. `transport/call.ts` decides which calls are
+ * retried, and `transport/servers.ts` chooses the next server. No connection is opened before the first call.
  */
 export function createClient(config: ClientConfig, deps: RuntimeDeps): KubeClient {
   return clientOn({ servers: new Servers(config.servers, deps.clock, deps.random) }, config, deps);
@@ -126,7 +129,8 @@ function clientOn({ servers, connections }: Shared, config: ClientConfig, deps: 
         query: listQuery(options),
         timeoutMs: LIST_TIMEOUT_MS,
       });
-      // The server omits `kind` from list items. Add it, so that every object that this client returns has one.
+      // The server omits `kind` from list items. Add it, so that every object that this client returns has
+      // one.
       for (const item of (list.items ??= [])) nameKind(type, item);
       return list;
     },
@@ -250,7 +254,9 @@ function clientOn({ servers, connections }: Shared, config: ClientConfig, deps: 
     }
   }
 
-  /** Discards rejected credentials. A connection keeps its certificate, so a new one needs new connections. */
+  /**
+   * Discards rejected credentials. A connection keeps its certificate, so a new one needs new connections.
+   */
   async function renewCredentials(): Promise<void> {
     config.onUnauthorized?.();
     const fresh = await config.freshCertificate?.().catch(harmless('the caller gets the rejection'));
@@ -276,8 +282,8 @@ function clientOn({ servers, connections }: Shared, config: ClientConfig, deps: 
   }
 
   /**
-   * Closes the connections to the other servers, because they take memory on both sides. Does nothing while a call is running, because the
-   * call may still need its connection.
+   * Closes the connections to the other servers, because they take memory on both sides. Does nothing while a
+   * call is running, because the call may still need its connection.
    */
   function closeOthers(kept: Server): void {
     if (runningCalls > 0 || transports.keys().every((url) => url === kept.url)) return;
@@ -314,15 +320,17 @@ interface CallOptions {
   readonly timeoutMs?: number | undefined;
 }
 
-/** Imports only the transport that the URL needs, because gRPC and HTTPS each use a few megabytes of memory. */
+/**
+ * Imports only the transport that the URL needs, because gRPC and HTTPS each use a few megabytes of memory.
+ */
 async function openTransport(url: string, config: ClientConfig, deps: GrpcDeps): Promise<Transport> {
   if (/^grpcs?:/.test(url)) return (await import('./transport/grpc.ts')).grpcTransport(url, config, deps);
   return (await import('./transport/rest.ts')).restTransport(url, config);
 }
 
 /**
- * Wraps the check in a function to avoid TypeScript's narrowing, which assumes that `signal.aborted` cannot change after it has been
- * checked.
+ * Wraps the check in a function to avoid TypeScript's narrowing, which assumes that `signal.aborted` cannot
+ * change after it has been checked.
  */
 function isAborted(signal: AbortSignal | undefined): boolean {
   return signal?.aborted === true;

@@ -40,7 +40,9 @@ export interface KubeconfigOptions {
   readonly userAgent: string;
 }
 
-/** Reads a kubeconfig (YAML or JSON, with inline data or references to files) and uses its current context. */
+/**
+ * Reads a kubeconfig (YAML or JSON, with inline data or references to files) and uses its current context.
+ */
 export async function loadKubeconfig(file: string, options: KubeconfigOptions): Promise<ClientConfig> {
   const config = (await readConfigFile(file, AS_KUBECONFIG)) as Kubeconfig;
   const wrong = (why: string) => new Error(`invalid kubeconfig ${file}: ${why}`);
@@ -124,7 +126,10 @@ export async function loadKubeconfig(file: string, options: KubeconfigOptions): 
 
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
 
-/** Returns the configuration for a program in a pod, which reaches the Service `kubernetes` as the pod's service account. */
+/**
+ * Returns the configuration for a program in a pod, which reaches the Service `kubernetes` as the pod's
+ * service account.
+ */
 export async function inClusterConfig(
   {
     KUBERNETES_SERVICE_HOST: host,
@@ -147,7 +152,9 @@ export async function inClusterConfig(
   };
 }
 
-/** Returns the `Impersonate-*` headers for the kubeconfig's `as` and related fields, as kubectl sends them. */
+/**
+ * Returns the `Impersonate-*` headers for the kubeconfig's `as` and related fields, as kubectl sends them.
+ */
 function impersonation(user: User): Record<string, string | string[]> | undefined {
   const { as, 'as-uid': uid, 'as-groups': groups = [], 'as-user-extra': extra = {} } = user;
   if (as === undefined) return undefined;

@@ -8,10 +8,14 @@ export interface PathParts {
   readonly subresource?: string | undefined;
 }
 
-/** Builds a resource's URL path, such as `/api/v1/namespaces/default/pods/web/status` or `/apis/apps/v1/deployments`. */
+/**
+ * Builds a resource's URL path, such as `/api/v1/namespaces/default/pods/web/status` or
+ * `/apis/apps/v1/deployments`.
+ */
 export function resourcePath(type: ResourceType, parts: PathParts): string {
   const segments = type.group === '' ? ['', 'api', type.version] : ['', 'apis', type.group, type.version];
-  // Names are path segments. Characters that could escape the segment (`..`, `/`) are encoded here or rejected by the server.
+  // Names are path segments. Characters that could escape the segment (`..`, `/`) are encoded here or
+  // rejected by the server.
   if (type.namespaced && parts.namespace !== undefined)
     segments.push('namespaces', encodeURIComponent(parts.namespace));
   segments.push(type.resource);

@@ -18,7 +18,8 @@ import { done, type Result } from './types.ts';
 const runtime = { random: seededRandom(1), log: silentLogger };
 
 /**
- * Starts a ConfigMap controller. For each reconcile call, `passes` records the key and the trace causes that it sees after a short delay.
+ * Starts a ConfigMap controller. For each reconcile call, `passes` records the key and the trace causes that
+ * it sees after a short delay.
  */
 async function startController(results: (() => Result)[] = []) {
   const clock = new FakeClock();

@@ -1,16 +1,18 @@
 /**
- * Tracks which watch events caused a request. The reflector provides the revision of each event, the controller stores that revision
- * with the queued key, and the client sends it in a header with each write made while that key is reconciled (docs/trace.md).
+ * Tracks which watch events caused a request. The reflector provides the revision of each event, the
+ * controller stores that revision with the queued key, and the client sends it in a header with each write
+ * made while that key is reconciled (docs/trace.md).
  * Invariants
- *   CAUSE-1  writes made while a key is reconciled refer to the events that queued that key, and never to events of another key
+ *   CAUSE-1  writes made while a key is reconciled refer to the events that queued that key, and never to
+ *            events of another key
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { type Cause, TRACE_LIMITS, type TraceNote, type Work } from '@kubelab/api/trace';
 import { type Clock, errorMessage } from '@kubelab/component-base';
 
 /**
- * Holds the current origin. AsyncLocalStorage propagates it to callbacks and promises, so components that share a process do not interfere
- * with each other.
+ * Holds the current origin. AsyncLocalStorage propagates it to callbacks and promises, so components that
+ * share a process do not interfere with each other.
  */
 const running = new AsyncLocalStorage<Origin>();
 
@@ -22,7 +24,10 @@ export class Origin {
   causes: readonly Cause[];
   /** The API path of the object being processed. */
   readonly #path: string | undefined;
-  /** Work recorded for tracing. It is sent along with the next write to the object, so that no extra request is needed. */
+  /**
+   * Work recorded for tracing. It is sent along with the next write to the object, so that no extra request
+   * is needed.
+   */
   #work: readonly Work[] = [];
 
   constructor(by: string, causes: readonly Cause[], path?: string) {
@@ -38,13 +43,14 @@ export class Origin {
   }
 
   /**
-   * Runs an informer's event handlers. Their work is traced as being caused by the write at `resourceVersion`. `seenMs` is undefined if the
-   * object came from a list instead of a watch.
+   * Runs an informer's event handlers. Their work is traced as being caused by the write at
+   * `resourceVersion`. `seenMs` is undefined if the object came from a list instead of a watch.
    */
   static handling(resourceVersion: string, seenMs: number | undefined, handle: () => void): void {
     const origin = new Origin('', [{ revision: Number(resourceVersion), seenMs }]);
     origin.run(handle);
-    // Clear the trace causes. Timers and loops started by a handler outlive it, and their writes must not inherit its causes.
+    // Clear the trace causes. Timers and loops started by a handler outlive it, and their writes must not
+    // inherit its causes.
     origin.causes = NO_CAUSES;
   }
 
@@ -53,7 +59,10 @@ export class Origin {
     return running.run(this, code);
   }
 
-  /** Replaces the list of writes that triggered this component, and discards any recorded work that has not been reported yet. */
+  /**
+   * Replaces the list of writes that triggered this component, and discards any recorded work that has not
+   * been reported yet.
+   */
   follow(causes: readonly Cause[]): void {
     this.causes = causes;
     this.#work = [];
@@ -76,12 +85,18 @@ export class Origin {
   }
 }
 
-/** Returns the writes that triggered the running code. In an informer's handler, that is the write whose event is being handled. */
+/**
+ * Returns the writes that triggered the running code. In an informer's handler, that is the write whose event
+ * is being handled.
+ */
 export function currentCauses(): readonly Cause[] {
   return running.getStore()?.causes ?? NO_CAUSES;
 }
 
-/** Merges two lists of causes. If there are too many, it keeps the newest ones and the first, which is usually the user's own write. */
+/**
+ * Merges two lists of causes. If there are too many, it keeps the newest ones and the first, which is usually
+ * the user's own write.
+ */
 export function joinCauses(known: readonly Cause[] | undefined, more: readonly Cause[]): readonly Cause[] {
   if (known === undefined || known.length === 0) return more;
   const all = [
@@ -111,8 +126,8 @@ export async function traced<T>(
 }
 
 /**
- * Encodes a trace note as a header value. Non-ASCII characters are escaped, and the oldest work entries are dropped if the value is too
- * long, because servers ignore an oversized header.
+ * Encodes a trace note as a header value. Non-ASCII characters are escaped, and the oldest work entries are
+ * dropped if the value is too long, because servers ignore an oversized header.
  */
 function headerOf(note: TraceNote): string {
   const text = JSON.stringify(note).replace(

@@ -35,7 +35,10 @@ export type WatchEvent<T> =
 
 export interface GetOptions {
   readonly subresource?: string | undefined;
-  /** `0` lets the server respond from its cache without querying etcd. If absent, the server returns the latest state. */
+  /**
+   * `0` lets the server respond from its cache without querying etcd. If absent, the server returns the
+   * latest state.
+   */
   readonly resourceVersion?: string | undefined;
   readonly timeoutMs?: number | undefined;
 }
@@ -66,8 +69,9 @@ export interface ObjectRef {
 }
 
 /**
- * A Kubernetes API client that uses REST or gRPC. Error responses are thrown as `ApiError`s (see `isStatus`). After a lost connection,
- * reads are retried on the next server, and writes are only retried if the request was definitely not sent.
+ * A Kubernetes API client that uses REST or gRPC. Error responses are thrown as `ApiError`s (see `isStatus`).
+ * After a lost connection, reads are retried on the next server, and writes are only retried if the request
+ * was definitely not sent.
  */
 export interface KubeClient {
   get<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef, options?: GetOptions): Promise<T>;
@@ -94,11 +98,14 @@ export interface KubeClient {
   delete<T extends KubeObject>(type: ResourceType<T>, ref: ObjectRef, options?: DeleteOptions): Promise<void>;
   deleteCollection<T extends KubeObject>(type: ResourceType<T>, options?: ListOptions): Promise<void>;
   /**
-   * Sends a POST to a subresource such as `binding`, `eviction` or `token`, whose body has a different kind than the resource. Returns the
-   * response unchanged.
+   * Sends a POST to a subresource such as `binding`, `eviction` or `token`, whose body has a different kind
+   * than the resource. Returns the response unchanged.
    */
   createSubresource<R>(type: ResourceType, ref: ObjectRef, subresource: string, body: unknown): Promise<R>;
-  /** Watches a resource until the server ends the watch. Throws an `ApiError` with the reason Expired if the resourceVersion is too old. */
+  /**
+   * Watches a resource until the server ends the watch. Throws an `ApiError` with the reason Expired if the
+   * resourceVersion is too old.
+   */
   watch<T extends KubeObject>(type: ResourceType<T>, options?: WatchOptions): AsyncIterable<WatchEvent<T>>;
   /** Sends a request to an arbitrary path, such as `GET /version` or `POST …/tokenreviews`. */
   raw<R>(verb: 'get' | 'create', path: string, body?: unknown): Promise<R>;
@@ -125,7 +132,10 @@ export interface Lister<T extends KubeObject> {
 
 export interface Informer<T extends KubeObject> extends Lister<T> {
   addHandler(handlers: Handlers<T>): void;
-  /** Adds an index to the cache. It must be called before the informer starts. `values` returns an object's index values. */
+  /**
+   * Adds an index to the cache. It must be called before the informer starts. `values` returns an object's
+   * index values.
+   */
   addIndex(name: string, values: (object: DeepReadonly<T>) => readonly string[]): void;
   hasSynced(): boolean;
 }
@@ -134,8 +144,8 @@ export interface Informer<T extends KubeObject> extends Lister<T> {
 export interface InformerFactory {
   of<T extends KubeObject>(type: ResourceType<T>): Informer<T>;
   /**
-   * Returns a separate informer for a subset of a resource, such as the pods on one node. Callers that pass the same arguments share the
-   * informer.
+   * Returns a separate informer for a subset of a resource, such as the pods on one node. Callers that pass
+   * the same arguments share the informer.
    */
   filtered<T extends KubeObject>(
     type: ResourceType<T>,
@@ -150,8 +160,8 @@ export type EventType = 'Normal' | 'Warning';
 
 export interface EventRecorder {
   /**
-   * Records an event in the background, without reporting errors. A repeated event updates `count` and `lastTimestamp` of the existing
-   * Event instead of creating a new one.
+   * Records an event in the background, without reporting errors. A repeated event updates `count` and
+   * `lastTimestamp` of the existing Event instead of creating a new one.
    */
   event(
     about: {
@@ -171,7 +181,10 @@ export interface EventRecorder {
 /** The result of a `reconcile` pass: done, or another pass after some time. */
 export interface Result {
   readonly requeueAfterMs?: number;
-  /** The minimum delay before the key's next pass. Changes during the delay are handled in one pass afterwards. */
+  /**
+   * The minimum delay before the key's next pass. Changes during the delay are handled in one pass
+   * afterwards.
+   */
   readonly restMs?: number;
 }
 export const done: Result = {};
@@ -188,8 +201,9 @@ export interface ControllerSpec {
   /** Called once before the informers start, to register handlers. `enqueue` adds a key to the queue. */
   watch(enqueue: (key: ObjectKey, afterMs?: number) => void): void;
   /**
-   * Brings the cluster one step closer to the state that the object under `key` describes. Each call (a "pass") gets only the key, not
-   * what changed or how often. So each pass decides from the current state alone, and repeating a pass does no harm:
+   * Brings the cluster one step closer to the state that the object under `key` describes. Each call (a
+   * "pass") gets only the key, not what changed or how often. So each pass decides from the current state
+   * alone, and repeating a pass does no harm:
    *
    *     async reconcile(key) {
    *       const job = jobs.get(key); // from the cache, read-only; it may lag behind
@@ -200,14 +214,18 @@ export interface ControllerSpec {
    *       return done; // until a watched object changes
    *     }
    *
-   * If a pass throws, the key is retried with backoff. Passes for the same key never overlap; a change during a pass triggers another
-   * pass. After a restart every key is reconciled, so nothing that matters may be kept in memory alone. Writes include the `uid` or
-   * `resourceVersion` that the decision was based on, because the cache may be outdated.
+   * If a pass throws, the key is retried with backoff. Passes for the same key never overlap; a change during
+   * a pass triggers another pass. After a restart every key is reconciled, so nothing that matters may be
+   * kept in memory alone. Writes include the `uid` or `resourceVersion` that the decision was based on,
+   * because the cache may be outdated.
    */
   reconcile(key: ObjectKey, context: ReconcileContext): Promise<Result>;
 }
 
-/** A control loop. It takes a key from its work queue, reconciles it, and then either forgets or requeues the key. */
+/**
+ * A control loop. It takes a key from its work queue, reconciles it, and then either forgets or requeues the
+ * key.
+ */
 export interface Controller {
   readonly name: string;
   run(signal: AbortSignal): Promise<void>;
@@ -251,21 +269,30 @@ export interface ClientConfig {
   /** `https://host:port` (REST) or `grpcs://host:port` (gRPC), in order of preference. */
   readonly servers: readonly string[];
   /**
-   * If true, the client picks a random server and switches to it once that server is ready. Set this for programs that run on every node.
-   * Such a client must be closed when it is no longer needed.
+   * If true, the client picks a random server and switches to it once that server is ready. Set this for
+   * programs that run on every node. Such a client must be closed when it is no longer needed.
    */
   readonly spreads?: boolean | undefined;
-  /** Whether the first calls wait for a gRPC server that is still starting, instead of failing and backing off. */
+  /**
+   * Whether the first calls wait for a gRPC server that is still starting, instead of failing and backing
+   * off.
+   */
   readonly awaitsServer?: boolean | undefined;
   readonly ca?: string | Uint8Array | undefined;
   readonly cert?: string | Uint8Array | undefined;
   readonly key?: string | Uint8Array | undefined;
   readonly token?: string | undefined;
-  /** Returns the current token for each request, for tokens that are rotated. It takes precedence over `token`. */
+  /**
+   * Returns the current token for each request, for tokens that are rotated. It takes precedence over
+   * `token`.
+   */
   readonly freshToken?: (() => Promise<string | undefined>) | undefined;
   /** Called when a server rejects the credentials, so that `freshToken` can stop returning that token. */
   readonly onUnauthorized?: (() => void) | undefined;
-  /** Returns the current client certificate and its key. It is called after a server has rejected the last one. */
+  /**
+   * Returns the current client certificate and its key. It is called after a server has rejected the last
+   * one.
+   */
   readonly freshCertificate?: (() => Promise<Pick<ClientConfig, 'cert' | 'key'>>) | undefined;
   /** Extra headers such as `Impersonate-User`. REST only. */
   readonly headers?: Readonly<Record<string, string | string[]>> | undefined;

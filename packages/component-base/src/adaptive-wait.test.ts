@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AdaptiveWait } from './adaptive-wait.ts';
 
-/** Simulates `calls` calls that each take `ms` milliseconds, and returns how many of them were allowed to block. */
+/**
+ * Simulates `calls` calls that each take `ms` milliseconds, and returns how many of them were allowed to
+ * block.
+ */
 function waitedFor(patience: AdaptiveWait, calls: number, ms: number): number {
   let count = 0;
   for (let i = 0; i < calls; i++) {

@@ -1,14 +1,17 @@
 import { isTuned } from './tuning.ts';
 
-/** The disk counts as slow once slow calls outnumber fast calls by this much. An occasional slow call therefore has no effect. */
+/**
+ * The disk counts as slow once slow calls outnumber fast calls by this much. An occasional slow call
+ * therefore has no effect.
+ */
 const SLOW_COUNT_MAX = 4;
 const SKIPPED_MIN = 8;
 const SKIPPED_MAX = 256;
 
 /**
- * Decides whether a disk write may block the thread. Writes may block as long as most of them take only microseconds. After several slow
- * writes, only an occasional write may block, with exponential backoff between these attempts. On a disk that takes 10 ms per write, only
- * about one write in 250 blocks.
+ * Decides whether a disk write may block the thread. Writes may block as long as most of them take only
+ * microseconds. After several slow writes, only an occasional write may block, with exponential backoff
+ * between these attempts. On a disk that takes 10 ms per write, only about one write in 250 blocks.
  */
 export class AdaptiveWait {
   readonly #quickMs: number;
@@ -34,7 +37,8 @@ export class AdaptiveWait {
       return;
     }
     if (++this.#slowCount < SLOW_COUNT_MAX) return;
-    // Keep the count just below the limit, so that a single slow call disables blocking again when it is retried.
+    // Keep the count just below the limit, so that a single slow call disables blocking again when it is
+    // retried.
     this.#slowCount = SLOW_COUNT_MAX - 1;
     this.#skip = this.#skipped;
     this.#skipped = Math.min(SKIPPED_MAX, this.#skipped * 2);

@@ -1,6 +1,7 @@
 /**
- * Thrown when an invariant is violated. This always indicates a bug in kubelab, never bad input. It fails only the request or
- * reconciliation in which it is thrown (see `internal-errors.ts`). In etcd, it makes the process exit.
+ * Thrown when an invariant is violated. This always indicates a bug in kubelab, never bad input. It fails
+ * only the request or reconciliation in which it is thrown (see `internal-errors.ts`). In etcd, it makes the
+ * process exit.
  */
 export class AssertionError extends Error {
   readonly invariant: string;
@@ -18,7 +19,10 @@ export function assert(condition: boolean, invariant: string, message?: string):
   if (!condition) throw new AssertionError(invariant, message);
 }
 
-/** Thrown when shared state, such as a cache or a queue, is corrupt. Only a restart repairs that, so the process exits. */
+/**
+ * Thrown when shared state, such as a cache or a queue, is corrupt. Only a restart repairs that, so the
+ * process exits.
+ */
 export class SharedStateError extends AssertionError {}
 
 /** Checks an invariant of state that many requests or reconciliations depend on. */
@@ -31,7 +35,9 @@ export function unreachable(value: never): never {
   throw new AssertionError('EXHAUSTIVE', `unexpected ${JSON.stringify(value)}`);
 }
 
-/** Asserts that a value is present and returns it. Use it where the surrounding code already guarantees that. */
+/**
+ * Asserts that a value is present and returns it. Use it where the surrounding code already guarantees that.
+ */
 export function must<T>(value: T | undefined | null, what = 'a value'): T {
   if (value === undefined || value === null) throw new AssertionError('MUST', `${what} is missing`);
   return value;

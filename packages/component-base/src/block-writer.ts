@@ -8,8 +8,8 @@ declare const WebAssembly: {
 /** Direct writes must be aligned. This is the largest alignment that disks and file systems require. */
 const BLOCK_BYTES = 4096;
 /**
- * How many bytes to read ahead. Reading ahead helps because logs are written sequentially, and each separate read costs as much as an
- * unsynced write.
+ * How many bytes to read ahead. Reading ahead helps because logs are written sequentially, and each separate
+ * read costs as much as an unsynced write.
  */
 const READ_BYTES = 32 * 1024;
 /** The buffer size for one write, including the padding to whole blocks at both ends. */
@@ -17,9 +17,10 @@ const ROOM_BYTES = 128 * 1024;
 const PAGE_BYTES = 64 * 1024;
 
 /**
- * Writes small amounts of data durably, bypassing the page cache (`O_DIRECT` with `O_DSYNC`). That is 20% faster than a synced write
- * through the cache. Disks only accept whole blocks, so the surrounding bytes are rewritten from an in-memory copy of that part of the
- * file. Use this for isolated writes; batches are faster through the cache.
+ * Writes small amounts of data durably, bypassing the page cache (`O_DIRECT` with `O_DSYNC`). That is 20%
+ * faster than a synced write through the cache. Disks only accept whole blocks, so the surrounding bytes are
+ * rewritten from an in-memory copy of that part of the file. Use this for isolated writes; batches are faster
+ * through the cache.
  */
 export class BlockWriter {
   readonly #fd: number;
@@ -33,11 +34,14 @@ export class BlockWriter {
     this.#memory = memory;
   }
 
-  /** Opens the file for direct writes. Returns undefined if the file system or machine does not support them. */
+  /**
+   * Opens the file for direct writes. Returns undefined if the file system or machine does not support them.
+   */
   static open(path: string): BlockWriter | undefined {
     if (constants.O_DIRECT === undefined) return undefined;
     try {
-      // `O_DIRECT` needs page-aligned memory, which in JavaScript only a WebAssembly memory is known to provide.
+      // `O_DIRECT` needs page-aligned memory, which in JavaScript only a WebAssembly memory is known to
+      // provide.
       const { buffer } = new WebAssembly.Memory({ initial: ROOM_BYTES / PAGE_BYTES });
       const fd = openSync(path, constants.O_RDWR | constants.O_DIRECT | constants.O_DSYNC);
       return new BlockWriter(fd, new Uint8Array(buffer));
@@ -53,8 +57,8 @@ export class BlockWriter {
   }
 
   /**
-   * Writes `data` at `position` synchronously. Returns false if the write failed or was incomplete, in which case the caller must write the
-   * data another way. Writes that would extend the file always return false.
+   * Writes `data` at `position` synchronously. Returns false if the write failed or was incomplete, in which
+   * case the caller must write the data another way. Writes that would extend the file always return false.
    */
   writeNow(position: number, data: Uint8Array): boolean {
     const from = position - (position % BLOCK_BYTES);
@@ -65,7 +69,8 @@ export class BlockWriter {
       if (!isKnown && !this.#read(from, bytes)) return false;
       const start = from - this.#at;
       const length = this.#length;
-      // Mark the in-memory copy as invalid until the write has succeeded, because it differs from the file in the meantime.
+      // Mark the in-memory copy as invalid until the write has succeeded, because it differs from the file in
+      // the meantime.
       this.forget();
       this.#memory.set(data, position - this.#at);
       if (writeSync(this.#fd, this.#memory, start, bytes, from) !== bytes) return false;
@@ -81,7 +86,10 @@ export class BlockWriter {
     closeSync(this.#fd);
   }
 
-  /** Fills the in-memory copy from the file, starting at `from`. Returns false if fewer than `bytes` bytes are available. */
+  /**
+   * Fills the in-memory copy from the file, starting at `from`. Returns false if fewer than `bytes` bytes are
+   * available.
+   */
   #read(from: number, bytes: number): boolean {
     this.forget();
     const read = readSync(this.#fd, this.#memory, 0, Math.max(bytes, READ_BYTES), from);
@@ -94,8 +102,8 @@ export class BlockWriter {
 const wholeBlocks = (bytes: number): number => Math.ceil(bytes / BLOCK_BYTES) * BLOCK_BYTES;
 
 /**
- * Reports whether the error is EINVAL, which means that direct I/O was rejected. Some file systems only reject it at the first write, or
- * need larger blocks.
+ * Reports whether the error is EINVAL, which means that direct I/O was rejected. Some file systems only
+ * reject it at the first write, or need larger blocks.
  */
 function isRefusal(error: unknown): boolean {
   return error instanceof Error && 'code' in error && error.code === 'EINVAL';

@@ -4,7 +4,10 @@ export interface Clock {
   now(): number;
   /** Monotonic ms: for deadlines and durations. */
   monotonic(): number;
-  /** Calls `fn` once after `delayMs`. Returns a timer that can cancel the call. A pending timer keeps the process alive. */
+  /**
+   * Calls `fn` once after `delayMs`. Returns a timer that can cancel the call. A pending timer keeps the
+   * process alive.
+   */
   setTimer(delayMs: number, fn: () => void): Timer;
   /** Resolves after `delayMs`; rejects with the signal's reason when it is aborted first. */
   sleep(delayMs: number, signal?: AbortSignal): Promise<void>;
@@ -14,7 +17,10 @@ export interface Timer {
   cancel(): void;
 }
 
-/** The last result of `rfc3339` in this process. An API server formats the current time several times for each write. */
+/**
+ * The last result of `rfc3339` in this process. An API server formats the current time several times for each
+ * write.
+ */
 let formatted = { second: Number.NaN, text: '' };
 
 /** Formats a time like `metav1.Time`, as RFC 3339 in UTC with whole seconds: `2026-01-31T09:00:00Z`. */
@@ -30,14 +36,19 @@ export function rfc3339Micro(ms: number): string {
   return `${new Date(ms).toISOString().slice(0, 23)}000Z`;
 }
 
-/** Longer periods are divided into several ticks, because large clusters use long periods and need their load spread out. */
+/**
+ * Longer periods are divided into several ticks, because large clusters use long periods and need their load
+ * spread out.
+ */
 const TICK_MS_MAX = 1000;
 
 /**
- * Returns `periodMs`, shortened so that it ends on a tick of the wall clock. Components use it to renew their leases at the same moment, so
- * that the renewals share etcd messages and disk writes and wake the servers only once.
+ * Returns `periodMs`, shortened so that it ends on a tick of the wall clock. Components use it to renew their
+ * leases at the same moment, so that the renewals share etcd messages and disk writes and wake the servers
+ * only once.
  *
- * If the next tick is very close, the period is counted from that tick, because the caller's timer may have fired slightly early.
+ * If the next tick is very close, the period is counted from that tick, because the caller's timer may have
+ * fired slightly early.
  */
 export function msToBeat(nowMs: number, periodMs: number): number {
   const tickMs = periodMs / Math.ceil(periodMs / TICK_MS_MAX);

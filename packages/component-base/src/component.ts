@@ -13,17 +13,18 @@ import { freeCompilationsEarly, isTuned, optimizeLater, trimWhenIdle } from './t
 const STOP_TIMEOUT_MS = 30_000;
 
 /**
- * Runs a component in its own process, and handles `--help` and signals. The exit code is 0 after a requested shutdown, 1 after a fatal
- * error and 2 after a usage error.
+ * Runs a component in its own process, and handles `--help` and signals. The exit code is 0 after a requested
+ * shutdown, 1 after a fatal error and 2 after a usage error.
  *
- * On an error that nothing catches, the process logs the error once and exits, unless the component sets `survivesErrors`. Components
- * are designed to recover by restarting.
+ * On an error that nothing catches, the process logs the error once and exits, unless the component sets
+ * `survivesErrors`. Components are designed to recover by restarting.
  */
 export async function runComponent<const S extends FlagSpecs>(
   member: ComponentOptions<S>,
   argv: readonly string[],
 ): Promise<void> {
-  // Node.js prints its warnings through these streams, and a full disk or a closed pipe must not stop a component.
+  // Node.js prints its warnings through these streams, and a full disk or a closed pipe must not stop a
+  // component.
   for (const stream of [process.stdout, process.stderr])
     stream.on('error', harmless('only the output is lost'));
 
@@ -52,10 +53,11 @@ export async function runComponent<const S extends FlagSpecs>(
     await member.start({ ...prepared.context, stop, hasOwnProcess: true });
     // Let the imports that `start` has begun finish first, such as that of a client's transport.
     await setImmediate();
-    // Write the compile cache to disk now, so that other instances of this component can use it. Otherwise Node would write it only on a
-    // clean exit.
+    // Write the compile cache to disk now, so that other instances of this component can use it. Otherwise
+    // Node would write it only on a clean exit.
     flushCompileCache();
-    // Change this V8 flag only after startup, because V8 ignores cached code that was compiled with different flags.
+    // Change this V8 flag only after startup, because V8 ignores cached code that was compiled with different
+    // flags.
     if (isTuned) freeCompilationsEarly();
   } catch (err) {
     if (signal.aborted) return;
@@ -71,8 +73,8 @@ export async function runComponent<const S extends FlagSpecs>(
 }
 
 /**
- * Returns the usage error to report if a flag's value caused this startup failure. That is the case if the error message starts with a flag
- * name, or if a file named by a flag could not be opened.
+ * Returns the usage error to report if a flag's value caused this startup failure. That is the case if the
+ * error message starts with a flag name, or if a file named by a flag could not be opened.
  */
 function wrongFlag(error: unknown, flags: Readonly<Record<string, unknown>>): Error | undefined {
   if (!(error instanceof Error)) return undefined;
@@ -97,7 +99,10 @@ function exitWithLine(name: string, error: unknown, code: number): never {
   process.exit(code);
 }
 
-/** Sets the name that `ps -C`, `pgrep` and `ss` use, which is otherwise "node-MainThread". `process.title` would erase the flags. */
+/**
+ * Sets the name that `ps -C`, `pgrep` and `ss` use, which is otherwise "node-MainThread". `process.title`
+ * would erase the flags.
+ */
 function nameProcess(name: string): void {
   // The component works without its name.
   attempt(() => writeFileSync('/proc/self/comm', name));

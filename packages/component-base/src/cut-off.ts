@@ -3,9 +3,10 @@ import { Server, Socket } from 'node:net';
 import type { Logger } from './log.ts';
 
 /**
- * Simulates a network partition for a process that shares a machine with the rest of the lab. While the file exists, open TCP connections
- * are closed and new ones fail as if there were no route. Unix sockets keep working. SIGUSR2 tells the process that the file was created or
- * removed. This affects the whole process, so only `runComponent` calls it.
+ * Simulates a network partition for a process that shares a machine with the rest of the lab. While the file
+ * exists, open TCP connections are closed and new ones fail as if there were no route. Unix sockets keep
+ * working. SIGUSR2 tells the process that the file was created or removed. This affects the whole process, so
+ * only `runComponent` calls it.
  */
 export function followCutFile(path: string | undefined, log: Logger): void {
   if (path === undefined) return;
@@ -16,7 +17,8 @@ export function followCutFile(path: string | undefined, log: Logger): void {
     if (next === isCut) return;
     isCut = next;
     tellCut(log, isCut);
-    // Patch the sockets on the first simulated network partition, so that a process that is never partitioned stays unpatched.
+    // Patch the sockets on the first simulated network partition, so that a process that is never partitioned
+    // stays unpatched.
     if (!isPrepared) guardSockets(() => (isCut ? REFUSE_ALL : undefined));
     isPrepared = true;
     if (isCut) for (const socket of openConnections()) socket.destroy();
@@ -36,7 +38,8 @@ export function tellCut(log: Logger, isCut: boolean): void {
 }
 
 function openConnections(): Socket[] {
-  // This Node function is undocumented, but it is the only way to find the sockets that libraries have opened.
+  // This Node function is undocumented, but it is the only way to find the sockets that libraries have
+  // opened.
   const { _getActiveHandles: list } = process as unknown as { _getActiveHandles?: () => unknown[] };
   const handles = list?.call(process) ?? [];
   return handles.filter(
@@ -48,7 +51,10 @@ function openConnections(): Socket[] {
 export interface SocketGuard {
   /** If this returns false, the connection fails as if there were no route. */
   mayConnect(socket: Socket): boolean;
-  /** Called for each incoming connection. The server does not see the connection until the guard calls `serve`. */
+  /**
+   * Called for each incoming connection. The server does not see the connection until the guard calls
+   * `serve`.
+   */
   accept(socket: Socket, serve: () => void): void;
   listening?(server: Server): void;
 }
@@ -80,8 +86,8 @@ export function guardSockets(guardNow: () => SocketGuard | undefined): void {
 }
 
 /**
- * Reports whether `connect` was called with a Unix socket path: `connect('/run/x.sock')` or `connect({ path })`. Node's internal callers
- * pass the normalized arguments as one array.
+ * Reports whether `connect` was called with a Unix socket path: `connect('/run/x.sock')` or
+ * `connect({ path })`. Node's internal callers pass the normalized arguments as one array.
  */
 function isPath(args: readonly unknown[]): boolean {
   const first: unknown = Array.isArray(args[0]) ? args[0][0] : args[0];

@@ -7,7 +7,7 @@ export const DEFAULT_CLUSTER_DNS = '10.96.0.10';
 export const DEFAULT_CLUSTER_DOMAIN = 'cluster.local';
 
 /**
- * The address of the kubelet's local registry, from which a CRI runtime pulls loaded images. The port is fixed, because the runtime must be
- * configured to allow this registry without TLS.
+ * The address of the kubelet's local registry, from which a CRI runtime pulls loaded images. The port is
+ * fixed, because the runtime must be configured to allow this registry without TLS.
  */
 export const ARCHIVE_REGISTRY = { host: '127.0.0.1', port: 10_260 } as const;

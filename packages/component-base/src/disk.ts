@@ -1,9 +1,11 @@
 /**
- * An interface to the file system. Data that must survive a crash goes through it, so that the simulator can lose, tear or corrupt writes.
- * Paths are absolute. Errors are Node's (`code: 'ENOENT' | 'ENOSPC' | …`).
+ * An interface to the file system. Data that must survive a crash goes through it, so that the simulator can
+ * lose, tear or corrupt writes. Paths are absolute. Errors are Node's (`code: 'ENOENT' | 'ENOSPC' | …`).
  */
 export interface Disk {
-  /** Opens a file for reading and writing. `create` creates it if it is missing, and `truncate` empties it. */
+  /**
+   * Opens a file for reading and writing. `create` creates it if it is missing, and `truncate` empties it.
+   */
   open(path: string, options?: OpenOptions): Promise<DiskFile>;
   /** Returns `undefined` if the file does not exist. */
   readFile(path: string): Promise<Uint8Array | undefined>;
@@ -29,8 +31,9 @@ export interface DiskFile {
   /** Writes all of `data` at `position`. The data is not durable until `sync` is called. */
   write(position: number, data: Uint8Array): Promise<void>;
   /**
-   * Writes all of `data` at `position` and makes it durable. Earlier unsynced writes may remain unsynced. If `mayBlock` is set and the disk
-   * is fast, the write may run synchronously and return undefined instead of a promise. Never retry after a failure.
+   * Writes all of `data` at `position` and makes it durable. Earlier unsynced writes may remain unsynced. If
+   * `mayBlock` is set and the disk is fast, the write may run synchronously and return undefined instead of a
+   * promise. Never retry after a failure.
    */
   writeSynced(position: number, data: Uint8Array, mayBlock: boolean): Promise<void> | undefined;
   /** Reserves space, filled with zeroes. */

@@ -1,8 +1,8 @@
 /**
  * File operations whose result survives a power failure once they return.
  *
- * That takes two syncs: one of the file, for its content, and one of its folder, for its name. A new file that
- * is renamed without the first is often empty after a power failure.
+ * That takes two syncs: one of the file, for its content, and one of its folder, for its name. A new file
+ * that is renamed without the first is often empty after a power failure.
  */
 import { closeSync, fsyncSync, openSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { mkdir, open, readFile, rename, rm, writeFile } from 'node:fs/promises';
@@ -25,8 +25,8 @@ export function targetOfDraft(name: string): string {
 }
 
 /**
- * Creates or replaces a file atomically and durably. A crash, a full disk or a stream that fails leaves the old
- * content. Of concurrent writers, the last one wins.
+ * Creates or replaces a file atomically and durably. A crash, a full disk or a stream that fails leaves the
+ * old content. Of concurrent writers, the last one wins.
  *
  * `isDurable: false` skips the syncs, for a file that may be lost, or empty, after a power failure.
  */
@@ -79,14 +79,16 @@ export async function readJsonFile<T>(path: string): Promise<T | undefined> {
   }
 }
 
-/** Reports whether a file has lost its content. Some file systems keep its length, and fill it with zeroes. */
+/**
+ * Reports whether a file has lost its content. Some file systems keep its length, and fill it with zeroes.
+ */
 export function isBlank(text: string): boolean {
   return text === '\0'.repeat(text.length);
 }
 
 /**
- * Renames a file or folder durably. Its content must be durable already: write files with `flush: true`, and call
- * `syncFolder` on a folder, or pass its files to `syncFiles`.
+ * Renames a file or folder durably. Its content must be durable already: write files with `flush: true`, and
+ * call `syncFolder` on a folder, or pass its files to `syncFiles`.
  */
 export async function renameDurably(from: string, to: string): Promise<void> {
   await rename(from, to);
@@ -110,8 +112,8 @@ export function syncFolder(path: string): Promise<void> {
 }
 
 /**
- * Makes files or folders durable that were written without a sync, with their names. For many files this is much
- * faster than `replaceFile`, because the file system commits them together.
+ * Makes files or folders durable that were written without a sync, with their names. For many files this is
+ * much faster than `replaceFile`, because the file system commits them together.
  */
 export async function syncFiles(paths: Iterable<string>): Promise<void> {
   const files = new Set(paths);
@@ -119,7 +121,10 @@ export async function syncFiles(paths: Iterable<string>): Promise<void> {
   await syncFoldersOf([...files]);
 }
 
-/** Syncs the whole file system that holds `path`, for files that other programs wrote. macOS syncs all of them. */
+/**
+ * Syncs the whole file system that holds `path`, for files that other programs wrote. macOS syncs all of
+ * them.
+ */
 export async function syncFileSystem(path: string): Promise<void> {
   const { execFile } = await import('node:child_process');
   await promisify(execFile)('sync', ['-f', path]).catch((error: unknown) => {

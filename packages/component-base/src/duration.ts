@@ -12,7 +12,9 @@ const NANOS_PER_UNIT: Readonly<Record<string, bigint>> = {
 const DURATION = /^[+-]?(?:0|(?:(?:\d+(?:\.\d*)?|\.\d+)(?:ns|us|µs|μs|ms|s|m|h))+)$/;
 const TERM = /(\d*)\.?(\d*)(ns|us|µs|μs|ms|s|m|h)/g;
 
-/** Parses a Go duration (`1m30s`, `-1.5h`, `0`) into nanoseconds. Returns undefined if the text is invalid. */
+/**
+ * Parses a Go duration (`1m30s`, `-1.5h`, `0`) into nanoseconds. Returns undefined if the text is invalid.
+ */
 export function parseDurationNanos(text: string): bigint | undefined {
   if (!DURATION.test(text)) return undefined;
   let nanos = 0n;

@@ -22,14 +22,19 @@ export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
   return error instanceof Error && 'code' in error && codes.includes(String(error.code));
 }
 
-/** Returns a `catch` handler that turns errors with one of these codes into undefined, and rethrows all others. */
+/**
+ * Returns a `catch` handler that turns errors with one of these codes into undefined, and rethrows all
+ * others.
+ */
 export function expecting(...codes: [string, ...string[]]): (error: unknown) => undefined {
   return (error) => {
     if (!hasCode(error, ...codes)) throw error;
   };
 }
 
-/** A `catch` handler for a file that may not exist. A file that exists but cannot be read is still an error. */
+/**
+ * A `catch` handler for a file that may not exist. A file that exists but cannot be read is still an error.
+ */
 export const ifMissing = expecting('ENOENT');
 
 /** Returns a `catch` handler that discards every error. The argument tells the reader why that is safe. */

@@ -72,7 +72,10 @@ export function parseFlags<const S extends FlagSpecs>(specs: S, input: ParseInpu
   return resolveFlags(specs, given, input);
 }
 
-/** One occurrence of a flag. `value` is set if it is in the same argument, as in `--name=value`. `typed` is the flag as shown in errors. */
+/**
+ * One occurrence of a flag. `value` is set if it is in the same argument, as in `--name=value`. `typed` is
+ * the flag as shown in errors.
+ */
 export interface FlagWord {
   readonly name: string;
   readonly value?: string | undefined;
@@ -80,13 +83,19 @@ export interface FlagWord {
 }
 
 export interface CommandLineSyntax {
-  /** Parses an argument that starts with a single dash. The default follows pflag, the flag library of kubectl, kind and etcdutl. */
+  /**
+   * Parses an argument that starts with a single dash. The default follows pflag, the flag library of
+   * kubectl, kind and etcdutl.
+   */
   readonly shortFlags?: (specs: FlagSpecs, word: string) => Iterable<FlagWord>;
   /** Whether booleans may also be written as `1`, `T`, `False` and so on. */
   readonly hasGoBooleans?: boolean;
 }
 
-/** Parses a command line in which flags and positional arguments (`words`) can come in any order. `--` ends the flags. */
+/**
+ * Parses a command line in which flags and positional arguments (`words`) can come in any order. `--` ends
+ * the flags.
+ */
 export function parseCommandLine<const S extends FlagSpecs>(
   specs: S,
   argv: readonly string[],
@@ -222,8 +231,8 @@ export function nearest(name: string, known: readonly string[]): string | undefi
 }
 
 /**
- * Returns the edit distance between two strings. Swapping two letters counts as one edit, so `stauts` is closer to `status` than to
- * `start`.
+ * Returns the edit distance between two strings. Swapping two letters counts as one edit, so `stauts` is
+ * closer to `status` than to `start`.
  */
 function editDistance(a: string, b: string): number {
   let before: number[] = [];
@@ -241,7 +250,9 @@ function editDistance(a: string, b: string): number {
   return row[b.length] ?? 0;
 }
 
-/** Returns the `--help` text: a usage line, the `common` flags in their order, and then the others, sorted. */
+/**
+ * Returns the `--help` text: a usage line, the `common` flags in their order, and then the others, sorted.
+ */
 export function helpText(
   usage: string,
   summary: string,

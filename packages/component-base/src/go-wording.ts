@@ -1,5 +1,6 @@
 /**
- * Rewrites Node.js's messages about networks, certificates and files as Go words them, because users search for upstream's messages. Pure.
+ * Rewrites Node.js's messages about networks, certificates and files as Go words them, because users search
+ * for upstream's messages. Pure.
  */
 
 const UNVERIFIED = 'tls: failed to verify certificate: x509';

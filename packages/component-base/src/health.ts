@@ -31,8 +31,8 @@ export class HealthMetrics {
 }
 
 /**
- * Runs the health checks that `url` selects, and responds in upstream's format. `/readyz/ping` runs one check, `?verbose` lists all checks,
- * and `?exclude=` skips a check.
+ * Runs the health checks that `url` selects, and responds in upstream's format. `/readyz/ping` runs one
+ * check, `?verbose` lists all checks, and `?exclude=` skips a check.
  */
 export function runHealthChecks(
   checks: Readonly<Record<string, () => boolean>>,
@@ -49,7 +49,10 @@ export function runHealthChecks(
   return healthReport(path, results, url.searchParams.has('verbose'));
 }
 
-/** Builds the response for the health endpoint `path`. The response lists the checks if any check failed or `isVerbose` is set. */
+/**
+ * Builds the response for the health endpoint `path`. The response lists the checks if any check failed or
+ * `isVerbose` is set.
+ */
 export function healthReport(
   path: string,
   results: readonly { readonly name: string; readonly isOk: boolean }[],

@@ -3,20 +3,21 @@ import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 
 /**
- * Loads `node:http` without `import`. An `import` would evaluate all of the module's exports, and the `WebSocket` export loads a second
- * HTTP client that costs ten megabytes per process. Types are imported from `node:http` as usual.
+ * Loads `node:http` without `import`. An `import` would evaluate all of the module's exports, and the
+ * `WebSocket` export loads a second HTTP client that costs ten megabytes per process. Types are imported from
+ * `node:http` as usual.
  */
 export const http = process.getBuiltinModule('node:http');
 
 /**
- * The idle timeout of upstream's servers. Node's default of five seconds is shorter than the pauses of many clients, and a request that is
- * sent while the server is closing the connection is lost.
+ * The idle timeout of upstream's servers. Node's default of five seconds is shorter than the pauses of many
+ * clients, and a request that is sent while the server is closing the connection is lost.
  */
 export const IDLE_CONNECTION: { readonly keepAliveTimeout: number } = { keepAliveTimeout: 90_000 };
 
 /**
- * The size limit for the first line and headers of an HTTP request or response. It matches Go's default of 1 MiB, whereas Node's default is
- * 16 KiB.
+ * The size limit for the first line and headers of an HTTP request or response. It matches Go's default of 1
+ * MiB, whereas Node's default is 16 KiB.
  */
 export const HEADER_BYTES_MAX = 1024 * 1024;
 
@@ -49,8 +50,9 @@ const STATUS_BY_ERROR: Readonly<Record<string, number>> = {
 const LINGER_MS = 2_000;
 
 /**
- * A listener for a server's `clientError` event. It sends the same responses as Node does, but drains the rest of the request before it
- * closes the connection. Closing with unread data would reset the connection, and the client would often lose the response.
+ * A listener for a server's `clientError` event. It sends the same responses as Node does, but drains the
+ * rest of the request before it closes the connection. Closing with unread data would reset the connection,
+ * and the client would often lose the response.
  */
 export function rejectMalformedRequest({ code = '' }: NodeJS.ErrnoException, socket: Duplex): void {
   const status = STATUS_BY_ERROR[code] ?? (code.startsWith('HPE_') ? 400 : undefined);
@@ -63,7 +65,8 @@ export function rejectMalformedRequest({ code = '' }: NodeJS.ErrnoException, soc
 }
 
 /**
- * Makes an HTTP/1 server read a TLS connection as an ordinary stream. Call it after the server has got the socket.
+ * Makes an HTTP/1 server read a TLS connection as an ordinary stream. Call it after the server has got the
+ * socket.
  *
  * By default, Node.js passes decrypted data straight to the parser, even while the parser is paused because a
  * large response is still being written. The next request then fails with HPE_PAUSED if it is large too.

@@ -6,7 +6,9 @@ import { internalErrorCount, logFailure } from './internal-errors.ts';
 import { silentLogger } from './log.ts';
 import { takeInternalErrors } from './testing/internal-errors.ts';
 
-/** Runs a component that executes `code` in a timer, and prints its count of internal errors in a later one. */
+/**
+ * Runs a component that executes `code` in a timer, and prints its count of internal errors in a later one.
+ */
 function run(code: string, survivesErrors: boolean): string {
   const from = (file: string) => JSON.stringify(import.meta.resolve(file));
   const program = `

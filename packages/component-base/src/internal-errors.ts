@@ -1,6 +1,6 @@
 /**
- * Limits the damage of a bug to the request or object that triggered it. Exiting would not help: the client repeats the request, or the
- * restarted process reads the same object again.
+ * Limits the damage of a bug to the request or object that triggered it. Exiting would not help: the client
+ * repeats the request, or the restarted process reads the same object again.
  */
 import { appendFileSync } from 'node:fs';
 import { isInternalError, SharedStateError } from './assert.ts';
@@ -15,8 +15,8 @@ export const INTERNAL_ERROR = 'internal error';
 let count = 0;
 
 /**
- * Logs and counts an error that no code expected, and lets the caller continue with other work. `during` names the work that failed.
- * After a `SharedStateError`, the process exits, whatever the callers catch.
+ * Logs and counts an error that no code expected, and lets the caller continue with other work. `during`
+ * names the work that failed. After a `SharedStateError`, the process exits, whatever the callers catch.
  */
 export function reportInternalError(log: Logger, during: string, err: unknown, fields?: LogFields): void {
   if (err instanceof SharedStateError) {
@@ -36,7 +36,10 @@ export function reportInternalError(log: Logger, during: string, err: unknown, f
   if (file !== undefined) attempt(() => appendFileSync(file, `${line}\n`));
 }
 
-/** Logs an ordinary failure, such as a lost connection. If the error indicates a bug, reports it as an internal error instead. */
+/**
+ * Logs an ordinary failure, such as a lost connection. If the error indicates a bug, reports it as an
+ * internal error instead.
+ */
 export function logFailure(log: Logger, msg: string, error: unknown, fields?: LogFields): void {
   if (isInternalError(error)) reportInternalError(log, msg, error, fields);
   else log.warn(msg, { ...fields, err: errorMessage(error) });

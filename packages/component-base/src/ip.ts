@@ -17,11 +17,14 @@ export interface IpNetwork {
 
 const BITS: Readonly<Record<IpFamily, number>> = { IPv4: 32, IPv6: 128 };
 
-/** Parses an IP address such as `10.0.0.1`, `fd00::1` or `::ffff:10.0.0.1`. Returns undefined if the text is invalid. */
+/**
+ * Parses an IP address such as `10.0.0.1`, `fd00::1` or `::ffff:10.0.0.1`. Returns undefined if the text is
+ * invalid.
+ */
 export function parseIp(text: string): IpAddress | undefined {
   const family = ipFamilyOf(text);
-  // Reject the forms that ipaddr.js accepts but Kubernetes does not: IPv6 zones, groups of more than four hex digits, and IPv4 octets that
-  // are octal, hexadecimal or missing.
+  // Reject the forms that ipaddr.js accepts but Kubernetes does not: IPv6 zones, groups of more than four hex
+  // digits, and IPv4 octets that are octal, hexadecimal or missing.
   const last = text.slice(text.lastIndexOf(':') + 1);
   const isDotted = family === 'IPv4' || last.includes('.');
   if (/[^\da-f:.]|[\da-f]{5}/i.test(text) || (isDotted && !ipaddr.IPv4.isValidFourPartDecimal(last)))
@@ -33,7 +36,9 @@ export function parseIp(text: string): IpAddress | undefined {
   return { family, value: bytes.reduce((sum, byte) => (sum << 8n) | BigInt(byte), 0n) };
 }
 
-/** Formats an address in canonical form (RFC 5952): lower case, with the longest run of zeros written as `::`. */
+/**
+ * Formats an address in canonical form (RFC 5952): lower case, with the longest run of zeros written as `::`.
+ */
 export function formatIp({ family, value }: IpAddress): string {
   const bytes = Array.from({ length: BITS[family] / 8 }, (_, index) =>
     Number((value >> BigInt(8 * index)) & 0xffn),

@@ -4,7 +4,10 @@ import { inGoWording } from './go-wording.ts';
 import { isInternalError } from './assert.ts';
 import { withSourceLines } from './source-lines.ts';
 
-/** Writes one JSON object per line to stderr: `{ts, level, component, msg, …}`. Messages are constants, and data goes into fields. */
+/**
+ * Writes one JSON object per line to stderr: `{ts, level, component, msg, …}`. Messages are constants, and
+ * data goes into fields.
+ */
 export interface Logger {
   error(msg: string, fields?: LogFields): void;
   warn(msg: string, fields?: LogFields): void;
@@ -17,8 +20,8 @@ export interface Logger {
 
 export type LogLevel = 'error' | 'warn' | 'info' | 'debug';
 /**
- * The structured fields of a log entry. An Error in `err` is logged as its message, and with its stack if it is a bug or the level is
- * `error`.
+ * The structured fields of a log entry. An Error in `err` is logged as its message, and with its stack if it
+ * is a bug or the level is `error`.
  */
 export type LogFields = Readonly<Record<string, unknown>>;
 
@@ -64,7 +67,10 @@ function shownError(err: unknown, level: LogLevel): unknown {
   return err instanceof Error && level !== 'error' && !isInternalError(err) ? messageWithCause(err) : err;
 }
 
-/** Returns an error's message in Go's wording, followed by the message of its cause unless it already contains that. */
+/**
+ * Returns an error's message in Go's wording, followed by the message of its cause unless it already contains
+ * that.
+ */
 export function messageWithCause({ message, cause }: Error): string {
   const isComplete = !(cause instanceof Error) || message.includes(cause.message);
   return inGoWording(isComplete ? message : `${message}: ${cause.message}`);
@@ -106,7 +112,8 @@ function sinkOf(output: string | number): Sink {
   let unwritten = Buffer.alloc(0);
   return {
     isDropping() {
-      // Retry the unwritten lines first, because the output may have recovered since the last line was logged.
+      // Retry the unwritten lines first, because the output may have recovered since the last line was
+      // logged.
       this.write('');
       return unwritten.length >= UNWRITTEN_BYTES_MAX;
     },
@@ -116,8 +123,8 @@ function sinkOf(output: string | number): Sink {
         try {
           unwritten = unwritten.subarray(writeSync(fd, unwritten));
         } catch (error) {
-          // A full disk or a closed pipe must not stop the process. The unwritten data is kept, and the write is retried when the next line
-          // is logged.
+          // A full disk or a closed pipe must not stop the process. The unwritten data is kept, and the write
+          // is retried when the next line is logged.
           if ((error as NodeJS.ErrnoException).code !== 'EAGAIN') return;
           Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, FULL_PIPE_MS);
         }

@@ -20,8 +20,9 @@ export interface Surroundings {
   readonly random: Random;
   readonly env: Readonly<Record<string, string | undefined>>;
   /**
-   * Reports a fatal error, such as a lost lease, a failed fsync or a broken invariant. A component in its own process exits immediately
-   * with code 1. In a shared process the call returns, so the caller must stop its work.
+   * Reports a fatal error, such as a lost lease, a failed fsync or a broken invariant. A component in its own
+   * process exits immediately with code 1. In a shared process the call returns, so the caller must stop its
+   * work.
    */
   readonly fatal: (msg: string, err?: unknown) => void;
 }
@@ -35,11 +36,16 @@ export interface ComponentContext<S extends FlagSpecs> extends Surroundings {
   readonly signal: AbortSignal;
   /** Registers a cleanup function. Cleanup functions run in reverse order of registration. */
   readonly onStop: (stop: () => Promise<void> | void) => void;
-  /** Registers a function that runs at the start of a graceful shutdown, while everything is still running. */
+  /**
+   * Registers a function that runs at the start of a graceful shutdown, while everything is still running.
+   */
   readonly beforeStop: (prepare: () => Promise<void>) => void;
   /** Starts a graceful shutdown, as SIGTERM does. */
   readonly stop: () => void;
-  /** False if other components may share the process. The component must then not change the process priority or V8's flags. */
+  /**
+   * False if other components may share the process. The component must then not change the process priority
+   * or V8's flags.
+   */
   readonly hasOwnProcess: boolean;
 }
 
@@ -50,26 +56,33 @@ export interface ComponentOptions<S extends FlagSpecs> {
   readonly summary: string;
   readonly flags: S;
   /**
-   * If true, an error that nothing catches is reported as an internal error, and the component keeps running. Such an error comes from one
-   * connection, timer or background call. The component must then call `fatal` when one of its main loops ends, and use `assertShared`.
+   * If true, an error that nothing catches is reported as an internal error, and the component keeps running.
+   * Such an error comes from one connection, timer or background call. The component must then call `fatal`
+   * when one of its main loops ends, and use `assertShared`.
    */
   readonly survivesErrors?: boolean;
-  /** Creates the component's logger. The default writes JSON lines to stderr, including debug lines at `--v=4` and higher. */
+  /**
+   * Creates the component's logger. The default writes JSON lines to stderr, including debug lines at `--v=4`
+   * and higher.
+   */
   logger?(flags: Flags<S>): Logger;
   /** Parses the contents of the `--config` file. The default parses JSON with flag names as keys. */
   readonly readConfig?: (text: string, base?: ConfigFile) => ConfigFile;
   /** If true, `readConfig` is also called for each drop-in file in `--config-dir`, with the result so far. */
   readonly hasDropIns?: boolean;
   /**
-   * A custom argument parser, for components such as etcd whose flag syntax differs from that of Kubernetes. If it returns undefined, the
-   * default parser is used.
+   * A custom argument parser, for components such as etcd whose flag syntax differs from that of Kubernetes.
+   * If it returns undefined, the default parser is used.
    */
   readArguments?(argv: readonly string[], env: Surroundings['env']): Promise<Arguments | undefined>;
   /** Resolves once the component is running. It keeps running until the signal is aborted. */
   start(context: ComponentContext<S>): Promise<void>;
 }
 
-/** Either the arguments to start the component with, or a text to print instead of starting it, such as the help. */
+/**
+ * Either the arguments to start the component with, or a text to print instead of starting it, such as the
+ * help.
+ */
 export type Arguments = { readonly argv: readonly string[]; readonly notices: readonly Notice[] } | string;
 
 /** A message to log as soon as the logger exists. */
@@ -80,7 +93,10 @@ export interface Notice {
 }
 
 export interface RunningMember {
-  /** Runs the `beforeStop` functions, aborts the signal, and runs the `onStop` functions. A second call waits for the first. */
+  /**
+   * Runs the `beforeStop` functions, aborts the signal, and runs the `onStop` functions. A second call waits
+   * for the first.
+   */
   stop(): Promise<void>;
 }
 
@@ -97,7 +113,10 @@ export interface ConfigFile {
   readonly flagValues?: Readonly<Record<string, unknown>> | undefined;
 }
 
-/** Matches the errors about one flag, and captures the invalid value, the flag's name and the reason. An unknown flag has no reason. */
+/**
+ * Matches the errors about one flag, and captures the invalid value, the flag's name and the reason. An
+ * unknown flag has no reason.
+ */
 const FLAG_ERROR = /^(?:invalid argument (".*") for "|unknown flag: )?--([\w-]+)(?:(?:" flag)?: (.*))?$/s;
 
 const COMMON_FLAGS = {
@@ -113,8 +132,8 @@ const YAML_CONFIG_FLAG = {
 } as const;
 
 /**
- * Starts a component in this process. Rejects, leaving nothing running, if a flag is invalid or startup fails. By default, a fatal error is
- * logged and stops only this component.
+ * Starts a component in this process. Rejects, leaving nothing running, if a flag is invalid or startup
+ * fails. By default, a fatal error is logged and stops only this component.
  */
 export async function startMember<const S extends FlagSpecs>(
   member: ComponentOptions<S>,
@@ -145,13 +164,16 @@ export interface PreparedMember<S extends FlagSpecs> {
   readonly stopParts: (reason: unknown) => Promise<void>;
   /** Handles an uncaught exception or an unhandled rejection in the component's code. */
   readonly onUncaught: Surroundings['fatal'];
-  /** If the error is about a flag whose value came from the `--config` file, returns an error that names the file and the key instead. */
+  /**
+   * If the error is about a flag whose value came from the `--config` file, returns an error that names the
+   * file and the key instead.
+   */
   readonly blameFile: (error: unknown) => unknown;
 }
 
 /**
- * Parses the flags and builds the context for a component's `start`. Returns a string to print instead if the arguments request one, as
- * `--help` does.
+ * Parses the flags and builds the context for a component's `start`. Returns a string to print instead if the
+ * arguments request one, as `--help` does.
  */
 export async function prepareMember<S extends FlagSpecs>(
   member: ComponentOptions<S>,
@@ -233,7 +255,8 @@ function readFlags<S extends FlagSpecs>(
   argv: readonly string[],
   env: Surroundings['env'],
 ) {
-  // A component that declares its own `config` flag reads that file itself, in upstream's configuration format.
+  // A component that declares its own `config` flag reads that file itself, in upstream's configuration
+  // format.
   const path = Object.hasOwn(own, 'config') ? undefined : argumentOf(argv, '--config');
   const folder = hasDropIns === true ? argumentOf(argv, '--config-dir') : undefined;
   const main = path === undefined ? { values: {}, ignored: [] } : readConfigFile(name, path, readConfig);

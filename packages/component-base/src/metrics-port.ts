@@ -27,7 +27,8 @@ export const metricsPortFlags = {
 export interface MetricsPortOptions {
   readonly flags: Flags<typeof metricsPortFlags>;
   /**
-   * `ca` is the path of the API servers' CA certificate. `cert` and `key` are the paths of the metrics port's serving certificate and key.
+   * `ca` is the path of the API servers' CA certificate. `cert` and `key` are the paths of the metrics port's
+   * serving certificate and key.
    */
   readonly ca: string;
   readonly cert: string;
@@ -36,15 +37,18 @@ export interface MetricsPortOptions {
   readonly metrics: Metrics;
 }
 
-/** Loads `node:https` on the first connection, because most labs are never scraped and the module takes memory in every process. */
+/**
+ * Loads `node:https` on the first connection, because most labs are never scraped and the module takes memory
+ * in every process.
+ */
 const https = () => process.getBuiltinModule('node:https');
 
 const ANSWER_MS = 5_000;
 const REVIEW = '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews';
 
 /**
- * Serves `/metrics` to users that the API server authorizes. The authorization check uses the caller's token, so this process needs no
- * credentials of its own. Resolves with a function that closes the port.
+ * Serves `/metrics` to users that the API server authorizes. The authorization check uses the caller's token,
+ * so this process needs no credentials of its own. Resolves with a function that closes the port.
  */
 export async function serveMetricsPort(options: MetricsPortOptions): Promise<() => void> {
   const { flags, log, metrics } = options;
@@ -75,7 +79,10 @@ export async function serveMetricsPort(options: MetricsPortOptions): Promise<() 
     sendText(response, 200, await metrics.text(), METRICS_CONTENT_TYPE);
   }
 
-  /** Asks an API server whether the caller may access `path`, and returns 200, 401 or 403. Throws if no API server responds. */
+  /**
+   * Asks an API server whether the caller may access `path`, and returns 200, 401 or 403. Throws if no API
+   * server responds.
+   */
   async function accessCode(authorization: string | undefined, path: string): Promise<number> {
     if (authorization === undefined) return 401;
     let failure: unknown = new Error('no API server is known');

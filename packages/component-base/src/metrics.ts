@@ -1,6 +1,6 @@
 /**
- * Prometheus metrics. `counter`, `gauge` and `histogram` describe a metric, and hold no state. The values are in
- * a `Metrics` registry, of which each member has its own. ADR 0068 explains why this is not prom-client.
+ * Prometheus metrics. `counter`, `gauge` and `histogram` describe a metric, and hold no state. The values are
+ * in a `Metrics` registry, of which each member has its own. ADR 0068 explains why this is not prom-client.
  */
 
 export const METRICS_CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
@@ -48,7 +48,9 @@ export function histogram<const Label extends string>(
   return { type: 'histogram', name, help, labels, buckets };
 }
 
-/** Multiplies step by step, as Go's client does, so that the `le` labels have the same rounding as upstream's. */
+/**
+ * Multiplies step by step, as Go's client does, so that the `le` labels have the same rounding as upstream's.
+ */
 export function exponentialBuckets(first: number, factor: number, count: number): number[] {
   const bounds = [first];
   for (let bound = first; bounds.length < count;) bounds.push((bound *= factor));

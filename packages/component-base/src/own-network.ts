@@ -7,11 +7,11 @@ export const OWN_NETWORK = 'KUBELAB_OWN_NETWORK';
 type Interfaces = ReturnType<typeof networkInterfaces>;
 
 /**
- * Returns the interfaces on the lab's network (`own`), from which a component chooses its address. Also returns the container's IPv4
- * addresses on other networks (`otherAddresses`).
+ * Returns the interfaces on the lab's network (`own`), from which a component chooses its address. Also
+ * returns the container's IPv4 addresses on other networks (`otherAddresses`).
  *
- * Interfaces are matched by subnet and not by name. The container engine may number them differently at each start, so `eth0` can be on any
- * network.
+ * Interfaces are matched by subnet and not by name. The container engine may number them differently at each
+ * start, so `eth0` can be on any network.
  */
 export function ownInterfaces(
   all: Interfaces = networkInterfaces(),

@@ -3,7 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { getPriority } from 'node:os';
 import { test } from 'node:test';
 
-/** Calls the functions named in `acts` in a child process, and returns the priority of each of its threads. */
+/**
+ * Calls the functions named in `acts` in a child process, and returns the priority of each of its threads.
+ */
 function prioritiesAfter(...acts: string[]): (readonly [name: string, priority: number])[] {
   const program = `
     import { readdirSync, readFileSync } from 'node:fs';

@@ -9,14 +9,18 @@ const LAST = 19;
 /** The priority of a process that has finished its work. */
 const LATER = 10;
 
-/** Lowers the priority of an exiting process, so that the 20 ms spent freeing its memory do not delay other processes. */
+/**
+ * Lowers the priority of an exiting process, so that the 20 ms spent freeing its memory do not delay other
+ * processes.
+ */
 export function stepBack(): void {
   setPriorities(LATER, () => true);
 }
 
 /**
- * Gives V8's worker threads the lowest priority. They run for milliseconds at a time, especially after startup, and would delay other
- * processes on a machine with few cores. This only works on Linux, and only with the necessary permission.
+ * Gives V8's worker threads the lowest priority. They run for milliseconds at a time, especially after
+ * startup, and would delay other processes on a machine with few cores. This only works on Linux, and only
+ * with the necessary permission.
  */
 export function quietWorkers(): void {
   setPriorities(
@@ -30,7 +34,8 @@ function setPriorities(priority: number, isMeant: (thread: string) => boolean): 
   if (process.platform !== 'linux') return;
   try {
     for (const thread of readdirSync('/proc/self/task')) {
-      // A thread that already has a lower priority keeps it, because only the administrator may raise it again.
+      // A thread that already has a lower priority keeps it, because only the administrator may raise it
+      // again.
       if (isMeant(thread) && getPriority(Number(thread)) < priority) setPriority(Number(thread), priority);
     }
   } catch {

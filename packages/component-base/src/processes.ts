@@ -39,7 +39,10 @@ export async function descendants(roots: readonly number[]): Promise<ProcessEntr
   return all.filter(({ pid }) => wanted.has(pid));
 }
 
-/** Returns the CPU seconds used by the process and its exited children, or undefined if the process has exited. */
+/**
+ * Returns the CPU seconds used by the process and its exited children, or undefined if the process has
+ * exited.
+ */
 export async function cpuSeconds(pid: number): Promise<number | undefined> {
   const fields = await statOf(pid);
   // utime, stime, cutime, cstime: fields 14 to 17 of proc(5).
@@ -58,14 +61,20 @@ export async function cpuNanoseconds(pid: number): Promise<number> {
   return total;
 }
 
-/** Returns the resident set size (RSS) in bytes, including shared pages and mapped files, or undefined if the process has exited. */
+/**
+ * Returns the resident set size (RSS) in bytes, including shared pages and mapped files, or undefined if the
+ * process has exited.
+ */
 export async function residentBytes(pid: number): Promise<number | undefined> {
   const text = (await readFile(`/proc/${pid}/status`, 'utf8').catch(ifGoneOrHidden)) ?? '';
   const kilobytes = /^VmRSS:\s+(\d+) kB$/m.exec(text)?.[1];
   return kilobytes === undefined ? undefined : Number(kilobytes) * 1024;
 }
 
-/** Returns the proportional set size (PSS) in MB, which divides shared pages among the processes that share them. */
+/**
+ * Returns the proportional set size (PSS) in MB, which divides shared pages among the processes that share
+ * them.
+ */
 export async function pssMegabytes(pid: number): Promise<number | undefined> {
   const text = (await readFile(`/proc/${pid}/smaps_rollup`, 'utf8').catch(ifGoneOrHidden)) ?? '';
   const kilobytes = /^Pss:\s+(\d+) kB$/m.exec(text)?.[1];
@@ -73,8 +82,8 @@ export async function pssMegabytes(pid: number): Promise<number | undefined> {
 }
 
 /**
- * Returns the fields of /proc/<pid>/stat, starting with the third. The first two are skipped because the second, the process name, may
- * contain any character, including spaces.
+ * Returns the fields of /proc/<pid>/stat, starting with the third. The first two are skipped because the
+ * second, the process name, may contain any character, including spaces.
  */
 async function statOf(pid: number): Promise<string[] | undefined> {
   const stat = await readFile(`/proc/${pid}/stat`, 'utf8').catch(ifGoneOrHidden);

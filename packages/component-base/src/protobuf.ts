@@ -1,8 +1,9 @@
 /**
- * Writes numbers and bytes in protobuf's wire format directly into the caller's buffer. A `tag` is the first byte of a field.
+ * Writes numbers and bytes in protobuf's wire format directly into the caller's buffer. A `tag` is the first
+ * byte of a field.
  *
- * These functions are used by the API codec and to encode the most frequent etcd messages. A general-purpose codec would allocate an object
- * and copy the data for each message.
+ * These functions are used by the API codec and to encode the most frequent etcd messages. A general-purpose
+ * codec would allocate an object and copy the data for each message.
  */
 
 type Int64 = number | bigint;

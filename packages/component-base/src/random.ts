@@ -11,14 +11,20 @@ export interface Random {
 
 const ALPHANUMS = 'bcdfghjklmnpqrstvwxz2456789';
 
-/** Returns a random string from the alphabet of upstream's `rand.String`, which excludes vowels and digits that resemble vowels. */
+/**
+ * Returns a random string from the alphabet of upstream's `rand.String`, which excludes vowels and digits
+ * that resemble vowels.
+ */
 export function randomSuffix(random: Random, length = 5): string {
   let text = '';
   for (let i = 0; i < length; i++) text += ALPHANUMS[random.int(ALPHANUMS.length)];
   return text;
 }
 
-/** Returns a small, fast random number generator (mulberry32). The same seed produces the same sequence on every machine. */
+/**
+ * Returns a small, fast random number generator (mulberry32). The same seed produces the same sequence on
+ * every machine.
+ */
 export function seededRandom(seed: number): Random {
   let state = seed >>> 0;
   const float = (): number => {

@@ -9,8 +9,8 @@ import { removeTree } from './remove-tree.ts';
 
 const ZEROES = new Uint8Array(1 << 20);
 /**
- * Writes up to this size go to the page cache synchronously, which is faster than handing them to another thread. Syncing to disk can be
- * slow, so it always runs in another thread.
+ * Writes up to this size go to the page cache synchronously, which is faster than handing them to another
+ * thread. Syncing to disk can be slow, so it always runs in another thread.
  */
 const DIRECT_WRITE_BYTES_MAX = 1 << 16;
 
@@ -32,10 +32,11 @@ export const realDisk: Disk = {
 
 function realFile(handle: FileHandle, path: string): DiskFile {
   let synced: number | undefined;
-  // Returns a descriptor opened with O_DSYNC, so writes are durable when they return. This needs one system call instead of a write and an
-  // fdatasync, and takes 20% less time.
+  // Returns a descriptor opened with O_DSYNC, so writes are durable when they return. This needs one system
+  // call instead of a write and an fdatasync, and takes 20% less time.
   const syncedFd = (): number => (synced ??= openSync(path, constants.O_RDWR | constants.O_DSYNC));
-  // `BlockWriter` bypasses the page cache, which makes a durable write another 20% faster. Not every file system supports that.
+  // `BlockWriter` bypasses the page cache, which makes a durable write another 20% faster. Not every file
+  // system supports that.
   let blocks: BlockWriter | undefined;
   let mayHaveBlocks = true;
   const blockWriter = (): BlockWriter | undefined => {
@@ -98,15 +99,16 @@ function realFile(handle: FileHandle, path: string): DiskFile {
 }
 
 /**
- * A synchronous write that takes longer than this counts as slow, which means that a worker thread would have been the better choice.
+ * A synchronous write that takes longer than this counts as slow, which means that a worker thread would have
+ * been the better choice.
  *
- * Handing a write to another thread costs 60 µs on an idle machine, and several times as much on a busy one. The limit also allows for fast
- * disks appearing slower on a busy machine.
+ * Handing a write to another thread costs 60 µs on an idle machine, and several times as much on a busy one.
+ * The limit also allows for fast disks appearing slower on a busy machine.
  */
 const QUICK_WRITE_MS = 0.5;
 /**
- * One instance is shared by the whole process. A blocking write delays every component in the process, and the components' files are
- * usually on the same disk.
+ * One instance is shared by the whole process. A blocking write delays every component in the process, and
+ * the components' files are usually on the same disk.
  */
 const adaptiveWait = new AdaptiveWait(QUICK_WRITE_MS);
 

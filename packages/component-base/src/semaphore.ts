@@ -1,4 +1,7 @@
-/** Limits the number of concurrent tasks to `limit`. Further tasks wait in FIFO order, but urgent tasks go to the front of the queue. */
+/**
+ * Limits the number of concurrent tasks to `limit`. Further tasks wait in FIFO order, but urgent tasks go to
+ * the front of the queue.
+ */
 export class Semaphore {
   #free: number;
   readonly #waiting: (() => void)[] = [];

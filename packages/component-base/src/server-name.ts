@@ -2,8 +2,8 @@ import { isIP } from 'node:net';
 import { checkServerIdentity, type ConnectionOptions } from 'node:tls';
 
 /**
- * Returns the TLS options that verify a server's certificate for `name`. An IP address is verified without being
- * sent, because SNI allows only host names and Node.js rejects anything else.
+ * Returns the TLS options that verify a server's certificate for `name`. An IP address is verified without
+ * being sent, because SNI allows only host names and Node.js rejects anything else.
  */
 export function verifyingName(
   name: string | undefined,

@@ -1,12 +1,17 @@
 import net from 'node:net';
 import type { Duplex } from 'node:stream';
 
-/** Resolves when the server is listening, and rejects if it cannot listen, for example because the port is in use. */
+/**
+ * Resolves when the server is listening, and rejects if it cannot listen, for example because the port is in
+ * use.
+ */
 export function listen(server: net.Server, options: net.ListenOptions): Promise<void> {
   return new Promise((resolve, reject) => server.once('error', reject).listen(options, resolve));
 }
 
-/** Passes each connection to `serve`. Resolves with a function that closes the port and all its connections. */
+/**
+ * Passes each connection to `serve`. Resolves with a function that closes the port and all its connections.
+ */
 export async function servePort(
   options: net.ListenOptions,
   serve: (socket: net.Socket) => void,
@@ -24,7 +29,10 @@ export async function servePort(
   };
 }
 
-/** Connects a proxy to a backend. Resolves with undefined if that fails or takes longer than `timeout` milliseconds. */
+/**
+ * Connects a proxy to a backend. Resolves with undefined if that fails or takes longer than `timeout`
+ * milliseconds.
+ */
 export function dial(options: net.TcpNetConnectOpts & { timeout: number }): Promise<net.Socket | undefined> {
   return new Promise((resolve) => {
     const socket = net.connect({ ...options, allowHalfOpen: true }, () => resolve(socket.setTimeout(0)));

@@ -20,7 +20,9 @@ export function decodeText(bytes: Uint8Array, name: string): string {
   return text;
 }
 
-/** YAML treats a lone CR as a line break. The `yaml` library does not, and would read a file as one comment. */
+/**
+ * YAML treats a lone CR as a line break. The `yaml` library does not, and would read a file as one comment.
+ */
 export function withLineFeeds(text: string): string {
   return text.replaceAll(/\r(?!\n)/g, '\n');
 }

@@ -1,6 +1,6 @@
 /**
- * Reports a watch that keeps failing. `kubelab status` and `kubelab why` read these log lines, because the log is
- * the only way out of a component whose credentials are rejected.
+ * Reports a watch that keeps failing. `kubelab status` and `kubelab why` read these log lines, because the
+ * log is the only way out of a component whose credentials are rejected.
  */
 import type { Clock } from './clock.ts';
 import { errorMessage } from './errors.ts';
@@ -15,7 +15,9 @@ export const CONNECTING = 'connecting to the API server';
 /** Longer than an election or the restart of an API server. */
 const LASTING_MS = 15_000;
 const REMINDER_MS = 30_000;
-/** A report that is not repeated within this time is outdated, for example because its client has given up. */
+/**
+ * A report that is not repeated within this time is outdated, for example because its client has given up.
+ */
 export const WATCH_REPORT_MS = 2 * REMINDER_MS;
 
 interface Failures {
@@ -26,7 +28,10 @@ interface Failures {
   isReported: boolean;
 }
 
-/** Tracks the consecutive failures of one watch, or of a request that must succeed before a component starts its watches. */
+/**
+ * Tracks the consecutive failures of one watch, or of a request that must succeed before a component starts
+ * its watches.
+ */
 export class WatchHealth {
   readonly #resource: string;
   readonly #clock: Clock;

@@ -59,7 +59,10 @@ import {
   volumeProtectionController,
 } from './volume-protection/controller.ts';
 
-/** All controllers, in startup order. The node controllers start first, because everything else depends on nodes. */
+/**
+ * All controllers, in startup order. The node controllers start first, because everything else depends on
+ * nodes.
+ */
 export const controllers: readonly Registration[] = [
   {
     name: 'node-ipam-controller',
@@ -234,8 +237,8 @@ export const controllers: readonly Registration[] = [
     name: 'garbage-collector-controller',
     component: 'garbage-collector',
     account: 'generic-garbage-collector',
-    // Delay the garbage collector's first API discovery, because discovery triggers many list and watch requests that are not needed during
-    // startup.
+    // Delay the garbage collector's first API discovery, because discovery triggers many list and watch
+    // requests that are not needed during startup.
     make: (deps, { signal }) => garbageCollector(deps, { signal, firstDiscoveryMs: 1000 }),
   },
   {
@@ -252,7 +255,10 @@ export function controllerNamed(name: string): Registration | undefined {
   return controllers.find((each) => controllerKey(each.name) === controllerKey(name));
 }
 
-/** Resolves `--controllers` into the selected controllers, unknown names, and upstream controllers that kubelab lacks. */
+/**
+ * Resolves `--controllers` into the selected controllers, unknown names, and upstream controllers that
+ * kubelab lacks.
+ */
 export function selectControllers(wanted: readonly string[]): {
   readonly selected: readonly Registration[];
   readonly unknown: readonly string[];

@@ -58,7 +58,10 @@ async function start(seed: number, leaders: number): Promise<Harness> {
   };
 }
 
-/** Simulates kubelets: starts new pods and removes deleted ones. A pod is skipped in this call if `share` returns false. */
+/**
+ * Simulates kubelets: starts new pods and removes deleted ones. A pod is skipped in this call if `share`
+ * returns false.
+ */
 function kubelets({ client, clock }: Harness, share: () => boolean): void {
   for (const pod of client.objects(Pod)) {
     const key = `${pod.metadata.namespace}/${pod.metadata.name}`;
@@ -143,7 +146,8 @@ for (const [title, leaders] of [
         const wanted = deployment?.spec.replicas;
         const image = deployment?.spec.template.spec.containers[0]?.image;
         const running = client.objects(Pod).filter(({ status }) => status?.phase === 'Running');
-        // Ignore pods without an owner. They were orphaned, and the ReplicaSet that could have adopted them was deleted too.
+        // Ignore pods without an owner. They were orphaned, and the ReplicaSet that could have adopted them
+        // was deleted too.
         const owned = running.filter(({ metadata }) => (metadata.ownerReferences ?? []).length > 0);
         assert.equal(owned.length, wanted, 'pods');
         assert(

@@ -90,7 +90,8 @@ async function start(context: Context): Promise<void> {
     : undefined;
   onStop(() => accounts?.close());
 
-  // 5. The leader runs the controllers on shared caches. Losing the lease is fatal, so that nothing keeps acting as the leader.
+  // 5. The leader runs the controllers on shared caches. Losing the lease is fatal, so that nothing keeps
+  //    acting as the leader.
   const onStoppedLeading = () => fatal('leader election lost');
   const leaseAnnotations = new Map<string, () => string | undefined>();
   const annotations = () =>

@@ -1,11 +1,11 @@
 /**
- * Maps between the different names of each controller: upstream's current name, upstream's legacy name, and the name in kubelab's logs and
- * metrics.
+ * Maps between the different names of each controller: upstream's current name, upstream's legacy name, and
+ * the name in kubelab's logs and metrics.
  */
 
 /**
- * Maps alternative controller names to the names in `controllers.ts`. In both keys and values, hyphens and the word "controller" are
- * removed.
+ * Maps alternative controller names to the names in `controllers.ts`. In both keys and values, hyphens and
+ * the word "controller" are removed.
  */
 const ALIASES: ReadonlyMap<string, string> = new Map([
   ['csrapproving', 'certificatesigningrequestapproving'],

@@ -1,6 +1,6 @@
 /**
- * Some controllers need permissions that upstream's RBAC roles do not grant. If an upstream API server rejects such a controller's
- * requests, the controller logs this once and backs off.
+ * Some controllers need permissions that upstream's RBAC roles do not grant. If an upstream API server
+ * rejects such a controller's requests, the controller logs this once and backs off.
  */
 import { isStatus } from '@kubelab/api';
 import type { ControllerSpec } from '@kubelab/client';

@@ -1,6 +1,6 @@
 /**
- * Tests what happens while a quota or admission rejects a controller's writes. The status of the reconciled object must stay accurate, and
- * a Warning event must give the reason.
+ * Tests what happens while a quota or admission rejects a controller's writes. The status of the reconciled
+ * object must stay accurate, and a Warning event must give the reason.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -112,7 +112,8 @@ test("a Deployment's status.readyReplicas is still updated while updates to its 
     client.find(Deployment, KEY)?.metadata.annotations?.['deployment.kubernetes.io/revision'],
     '1',
   );
-  // The annotation must only be written through the status subresource, because a normal update would increment the generation.
+  // The annotation must only be written through the status subresource, because a normal update would
+  // increment the generation.
   assert.ok(
     client
       .writes()

@@ -27,8 +27,8 @@ export interface Registration {
   /** The `source.component` of the controller's events, if it differs from `name`. */
   readonly component?: string;
   /**
-   * The controller's service account, if it differs from `name`. As in Kubernetes, the API server creates the account's role: see
-   * `apiserver/src/authz/policy/controllers.ts`.
+   * The controller's service account, if it differs from `name`. As in Kubernetes, the API server creates the
+   * account's role: see `apiserver/src/authz/policy/controllers.ts`.
    */
   readonly account?: string;
   /** A ClusterRole that the controller needs, but that upstream's API server does not create. */

@@ -5,15 +5,17 @@ import { harmless } from '@kubelab/component-base/errors';
 import { controllerNamed } from './controllers.ts';
 
 const NAMESPACE = 'kube-system';
-/** Marks the accounts as part of every cluster, like their roles, so that `kubelab export` leaves them out. */
+/**
+ * Marks the accounts as part of every cluster, like their roles, so that `kubelab export` leaves them out.
+ */
 const LABELS = { 'kubernetes.io/bootstrapping': 'rbac-defaults' };
 const TOKEN_SECONDS = 3600;
 /** A token is renewed after this fraction of its lifetime. */
 const RENEW_AFTER = 0.8;
 
 /**
- * Returns a controller's service account, or undefined for the token controller. As in upstream, that controller uses the process's own
- * identity, because it cannot wait for a token.
+ * Returns a controller's service account, or undefined for the token controller. As in upstream, that
+ * controller uses the process's own identity, because it cannot wait for a token.
  */
 export function accountOf(controller: string): string | undefined {
   return controller === 'serviceaccount-token-controller'
@@ -22,8 +24,8 @@ export function accountOf(controller: string): string | undefined {
 }
 
 /**
- * For `--use-service-account-credentials`: each controller writes as its own least-privilege service account. ROLE-1: upstream's
- * roles are sufficient for every controller that upstream also has.
+ * For `--use-service-account-credentials`: each controller writes as its own least-privilege service account.
+ * ROLE-1: upstream's roles are sufficient for every controller that upstream also has.
  */
 export class ServiceAccountClients {
   readonly #group: ClientGroup;

@@ -30,14 +30,19 @@ import type { Answer, Interceptor } from './proxy.ts';
 
 const EVENTS = /^events(\.events\.k8s\.io)?$/;
 const LEASES = 'leases.coordination.k8s.io';
-/** A write within this time after a failed write is marked as `followsError`, because the operator may only be reporting that failure. */
+/**
+ * A write within this time after a failed write is marked as `followsError`, because the operator may only be
+ * reporting that failure.
+ */
 const ERROR_REPORT_MS = 1000;
 
 export class Injector implements Interceptor, Injection {
   readonly hooks: FaultHooks;
   phase: Phase = 'armed';
   revision: number | undefined;
-  /** `startMs` is when the fault began. `untilMs` is when the change that `fault.until` refers to occurred. */
+  /**
+   * `startMs` is when the fault began. `untilMs` is when the change that `fault.until` refers to occurred.
+   */
   startMs = Infinity;
   untilMs = Infinity;
   /** The time at which a watch last delivered an event that the injector had delayed. */
@@ -150,8 +155,8 @@ export class Injector implements Interceptor, Injection {
     if (answer.code >= 300) this.hasSeenError ||= this.phase !== 'armed' && !isLock && answer.code !== 404;
     else if (isLock) {
       const key = `${resource} ${namespace} ${name}`;
-      // Record the object for `removeLocks` only if it is a leader election lock. Other Leases must stay, because in a real cluster they
-      // would survive the operator's crash.
+      // Record the object for `removeLocks` only if it is a leader election lock. Other Leases must stay,
+      // because in a real cluster they would survive the operator's crash.
       if (
         name !== undefined &&
         !metadata?.ownerReferences?.length &&
@@ -167,8 +172,9 @@ export class Injector implements Interceptor, Injection {
           change.resource === resource &&
           own.namespace === (namespace ?? own.namespace) &&
           own.name === (name ?? own.name);
-        // Match the change to this write by `resourceVersion` where possible. That is not possible for a deletion or for a subresource such
-        // as "eviction", because the response lacks the new `resourceVersion`.
+        // Match the change to this write by `resourceVersion` where possible. That is not possible for a
+        // deletion or for a subresource such as "eviction", because the response lacks the new
+        // `resourceVersion`.
         const isCause =
           own.resourceVersion === metadata?.resourceVersion ||
           kind === 'Status' ||

@@ -6,7 +6,9 @@ import { realClock } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import { type Change, revisionOf } from './core/run.ts';
 
-/** Events and Leases are not watched, because they change constantly and are not part of an operator's result. */
+/**
+ * Events and Leases are not watched, because they change constantly and are not part of an operator's result.
+ */
 const UNOBSERVED = /^(events(\.events\.k8s\.io)?|leases\.coordination\.k8s\.io)$/;
 /** Before Leases, leader election used this annotation on a ConfigMap or on Endpoints. */
 const LEADER_ANNOTATION = 'control-plane.alpha.kubernetes.io/leader';
@@ -167,8 +169,8 @@ export class Observer implements Disposable {
         }))
           if (event.type !== 'BOOKMARK') record(event.object, event.type === 'DELETED');
       } catch (error) {
-        // Count a failed list as done, so that nobody keeps waiting for it. A kind with a conversion webhook cannot be listed while the
-        // operator is down.
+        // Count a failed list as done, so that nobody keeps waiting for it. A kind with a conversion webhook
+        // cannot be listed while the operator is down.
         onListed();
         if (isStatus(error, 'NotFound')) break;
       }
@@ -179,8 +181,9 @@ export class Observer implements Disposable {
   }
 
   /**
-   * Waits until the API server responds again after a cluster reset, which ends all watches. All watches share one polling loop. Separate
-   * retries would each need a TLS handshake, which would slow down the server's startup.
+   * Waits until the API server responds again after a cluster reset, which ends all watches. All watches
+   * share one polling loop. Separate retries would each need a TLS handshake, which would slow down the
+   * server's startup.
    */
   #untilServing(): Promise<void> {
     const isServing = () =>

@@ -1,4 +1,7 @@
-/** The interface that gives an operator's local process the volumes, credentials and network routes that it would have in a pod. */
+/**
+ * The interface that gives an operator's local process the volumes, credentials and network routes that it
+ * would have in a pod.
+ */
 import type { ApiRequest } from './core/wire.ts';
 import type { Observer } from './observer.ts';
 import type { Proxy } from './proxy.ts';
@@ -9,7 +12,10 @@ export interface Launch {
 }
 
 export interface OperatorPod {
-  /** Installs the operator in an empty cluster, and calls `setup` as part of that. Returns the token of the operator's service account. */
+  /**
+   * Installs the operator in an empty cluster, and calls `setup` as part of that. Returns the token of the
+   * operator's service account.
+   */
   install(observer: Observer, setup: () => Promise<void>): Promise<string>;
   /** Whether the pod mounts an empty Secret that the operator is expected to fill with a certificate. */
   readonly lacksCertificate: boolean;

@@ -60,7 +60,8 @@ export class Operator implements AsyncDisposable {
   }
 
   /**
-   * Returns the reason why the operator's pod is not ready. Before the operator has sent its first request, the result is always undefined.
+   * Returns the reason why the operator's pod is not ready. Before the operator has sent its first request,
+   * the result is always undefined.
    */
   get whyNotReady(): string | undefined {
     return this.#reads.size === 0 ? undefined : this.#pod?.whyNotReady;

@@ -1,15 +1,20 @@
-/** Runs the user's commands, each in a process group, so that a kill also reaches the children of a script. */
+/**
+ * Runs the user's commands, each in a process group, so that a kill also reaches the children of a script.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { attempt } from '@kubelab/component-base';
 import { withoutColours } from '@kubelab/inspect/plain-text';
 
 const OUTPUT_CHARACTERS_MAX = 4_000_000;
-/** How long to wait for the pipes to close after the program exits. A child process that has left the process group may keep them open. */
+/**
+ * How long to wait for the pipes to close after the program exits. A child process that has left the process
+ * group may keep them open.
+ */
 const PIPES_MS = 200;
 
 /**
- * A shell script that starts a watchdog and then runs the command. The watchdog kills the process group when its pipe from kubelab closes,
- * so no process is left behind even if kubelab itself is killed.
+ * A shell script that starts a watchdog and then runs the command. The watchdog kills the process group when
+ * its pipe from kubelab closes, so no process is left behind even if kubelab itself is killed.
  */
 const WITH_WATCHDOG = '( (read _ <&3; kill -s KILL 0) >/dev/null 2>&1 & ); exec "$@" 3<&-';
 
@@ -19,7 +24,10 @@ export class Program implements AsyncDisposable {
   /** Set once the program has exited. `text` says how it exited, for example `exited with code 1`. */
   end: { readonly isSuccess: boolean; readonly text: string } | undefined;
   readonly ended: Promise<void>;
-  /** Keeps a reference to the watchdog's pipe so that it stays open. The watchdog takes a closed pipe to mean that kubelab has exited. */
+  /**
+   * Keeps a reference to the watchdog's pipe so that it stays open. The watchdog takes a closed pipe to mean
+   * that kubelab has exited.
+   */
   readonly #child: ChildProcess;
 
   constructor(words: readonly string[], env: NodeJS.ProcessEnv) {

@@ -1,4 +1,7 @@
-/** A proxy between an operator and any API server. It passes bytes on unchanged, and lets an interceptor delay or drop them. */
+/**
+ * A proxy between an operator and any API server. It passes bytes on unchanged, and lets an interceptor delay
+ * or drop them.
+ */
 import { randomBytes, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders, IncomingMessage } from 'node:http';
 import { createSecureServer, type Http2ServerRequest, type Http2ServerResponse } from 'node:http2';
@@ -25,7 +28,10 @@ export interface Interceptor {
   onRequest(request: ApiRequest, body: Buffer): Promise<void> | void;
   /** Calls `forward` to send the write. Returns false to drop the response. */
   onWrite(request: ApiRequest, body: Buffer, forward: () => Promise<Answer>): Promise<boolean>;
-  /** Called when a watch starts and before each batch of its events. The events are held back until the returned promise resolves. */
+  /**
+   * Called when a watch starts and before each batch of its events. The events are held back until the
+   * returned promise resolves.
+   */
   onEvents(request: ApiRequest, isStart: boolean): Promise<Delivery>;
   /** Called when the authorizer has rejected a request. */
   onForbidden?: ((request: ApiRequest) => void) | undefined;
@@ -56,10 +62,15 @@ export const API_SERVER_NAMES = [
   'kubernetes.default.svc.cluster.local',
 ];
 const UNAUTHORIZED = { ...EXPIRED, message: 'Unauthorized', reason: 'Unauthorized', code: 401 };
-/** Headers that are not forwarded. `accept-encoding` is dropped because the proxy has to read the responses. */
+/**
+ * Headers that are not forwarded. `accept-encoding` is dropped because the proxy has to read the responses.
+ */
 const NOT_FORWARDED = new Set([...HOP_BY_HOP, 'host', 'authorization', 'accept-encoding', 'expect']);
 
-/** INTERCEPT-1: the proxy listens on loopback, and only serves clients that have the token or the certificate from its kubeconfig. */
+/**
+ * INTERCEPT-1: the proxy listens on loopback, and only serves clients that have the token or the certificate
+ * from its kubeconfig.
+ */
 export async function startProxy(upstream: ClientConfig, interceptor: Interceptor): Promise<Proxy> {
   const nowMs = realClock.now();
   const authority = await createAuthority('kubelab-crashtest', nowMs);
@@ -102,7 +113,8 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
     const request = parseRequest(incoming.method, incoming.url, incoming.headers['user-agent']);
     const body = await buffer(incoming);
     await interceptor.onRequest(request, body);
-    // Drop the request if the proxy has closed, so that a delayed write cannot reach the next trial's cluster.
+    // Drop the request if the proxy has closed, so that a delayed write cannot reach the next trial's
+    // cluster.
     if (!server.listening) throw new Error('the proxy is closed');
     const length = body.length > 0 ? { 'content-length': String(body.length) } : {};
     const call = open(request.method, request.url(), { ...forwarded(incoming), ...length });
@@ -136,7 +148,10 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
     await pipeline(events(request, response), outgoing);
   }
 
-  /** INTERCEPT-2: a watch gets complete events in order. If an event is skipped, the watch always ends with 410 Gone. */
+  /**
+   * INTERCEPT-2: a watch gets complete events in order. If an event is skipped, the watch always ends with
+   * 410 Gone.
+   */
   async function* events(request: ApiRequest, response: IncomingMessage): AsyncGenerator<Uint8Array> {
     const isProtobuf = response.headers['content-type']?.includes('protobuf') === true;
     const expired = () =>
@@ -207,7 +222,8 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
     ca: authority.cert,
     namespace: 'default',
   };
-  // Put both the client certificate and the token in the kubeconfig, because simple clients read only one type of credential.
+  // Put both the client certificate and the token in the kubeconfig, because simple clients read only one
+  // type of credential.
   const config = JSON.parse(kubeconfigText({ ...access, client })) as { users: { user: object }[] };
   for (const { user } of config.users) Object.assign(user, { token });
   const drain = async () => void (await Promise.allSettled(writes));
@@ -226,8 +242,8 @@ export async function startProxy(upstream: ClientConfig, interceptor: Intercepto
 }
 
 /**
- * Returns the headers to forward. Repeated headers are not joined, because the API server does not split headers such as
- * `Impersonate-Group` at commas.
+ * Returns the headers to forward. Repeated headers are not joined, because the API server does not split
+ * headers such as `Impersonate-Group` at commas.
  */
 function forwarded({ rawHeaders }: { readonly rawHeaders: readonly string[] }): IncomingHttpHeaders {
   const headers = new Map<string, string | string[]>();

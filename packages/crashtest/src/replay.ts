@@ -15,7 +15,9 @@ export interface ReplayOptions extends Omit<SearchOptions, 'sessions' | 'faults'
   readonly attempts: number;
 }
 
-/** Ordered by precedence, lowest first. The result of a replay is the highest result of any of its attempts. */
+/**
+ * Ordered by precedence, lowest first. The result of a replay is the highest result of any of its attempts.
+ */
 const VERDICTS: readonly TrialResult['result'][] = ['passed', 'accepted', 'finding'];
 
 export class Replayer {
@@ -43,7 +45,10 @@ export class Replayer {
     }
   }
 
-  /** The recorded symptom is a finding if it appears once more. Any other difference has to appear in two attempts (FIND-1). */
+  /**
+   * The recorded symptom is a finding if it appears once more. Any other difference has to appear in two
+   * attempts (FIND-1).
+   */
   result(): Pick<Report, 'findings' | 'intermittent' | 'trials' | 'replay'> {
     const { recurred, judged, accepted, withoutVerdict } = this.#counts;
     const idsOf = ({ symptoms }: Finding) => symptoms.map((symptom) => this.#idOf(symptom));
@@ -96,7 +101,10 @@ export class Replayer {
     return this.#options.generalize(idOfSymptom(symptom));
   }
 
-  /** Files from before version 0.3.0 describe their symptom only in the summary. If a file has no summary either, any symptom counts. */
+  /**
+   * Files from before version 0.3.0 describe their symptom only in the summary. If a file has no summary
+   * either, any symptom counts.
+   */
   #isRecorded(symptom: Symptom): boolean {
     const { recorded, generalize } = this.#options;
     if (recorded.symptom !== undefined) return this.#idOf(symptom) === this.#idOf(recorded.symptom);

@@ -13,13 +13,16 @@ export interface Sandbox {
   readonly operator: Environment;
 }
 
-/** Environment variables that could point a client at another cluster. They are removed, because clients prefer them to a kubeconfig. */
+/**
+ * Environment variables that could point a client at another cluster. They are removed, because clients
+ * prefer them to a kubeconfig.
+ */
 const OTHER_CLUSTERS = /^(KUBERNETES_(SERVICE_|PORT|MASTER)|HELM_KUBE|KUBECACHEDIR$)/;
 
 /**
- * Creates two sets of environment variables: one for the operator and one for direct access to the cluster. Each has its own home folder,
- * because some programs ignore `KUBECONFIG` and read `~/.kube/config`. That folder has symlinks to everything in the user's home except
- * `.kube`.
+ * Creates two sets of environment variables: one for the operator and one for direct access to the cluster.
+ * Each has its own home folder, because some programs ignore `KUBECONFIG` and read `~/.kube/config`. That
+ * folder has symlinks to everything in the user's home except `.kube`.
  */
 export async function createSandbox(folder: string, env: NodeJS.ProcessEnv): Promise<Sandbox> {
   const kept = Object.fromEntries(Object.entries(env).filter(([name]) => !OTHER_CLUSTERS.test(name)));

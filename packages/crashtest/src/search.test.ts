@@ -33,8 +33,8 @@ interface Options {
 }
 
 /**
- * Runs a search whose trials return the results in `runs`, in order. The entry `budget` simulates the end of the time budget, and the entry
- * `interrupt` simulates an interruption by the user.
+ * Runs a search whose trials return the results in `runs`, in order. The entry `budget` simulates the end of
+ * the time budget, and the entry `interrupt` simulates an interruption by the user.
  */
 async function searched(
   faults: readonly Fault[],

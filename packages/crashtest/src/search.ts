@@ -25,22 +25,25 @@ export interface SearchOptions {
   readonly generalize: (id: string) => string;
   readonly accepted: Accepted;
   /**
-   * Aborted when the time budget runs out, which ends the search. The first trial still runs to completion, and each new symptom is still
-   * retested once.
+   * Aborted when the time budget runs out, which ends the search. The first trial still runs to completion,
+   * and each new symptom is still retested once.
    */
   readonly budget: AbortSignal;
   /** When `budget` will be aborted, on the monotonic clock. */
   readonly deadlineMs: number;
   readonly signal: AbortSignal;
   /**
-   * Called after a trial's first run. If that run showed a new symptom, the trial's result is still `not-repeated`, because the symptom has
-   * not been retested yet.
+   * Called after a trial's first run. If that run showed a new symptom, the trial's result is still
+   * `not-repeated`, because the symptom has not been retested yet.
    */
   onTrial(result: TrialResult): void;
   onStep(step: 'Suspected' | 'Confirming' | 'Found', finding: Finding): Promise<void>;
 }
 
-/** An unconfirmed finding. It holds symptoms that appeared in one run of a trial and in none of that trial's earlier runs. */
+/**
+ * An unconfirmed finding. It holds symptoms that appeared in one run of a trial and in none of that trial's
+ * earlier runs.
+ */
 type Suspect = Finding & {
   readonly trial: TrialResult;
   /** The symptoms of all runs of the trial so far. */
@@ -55,7 +58,8 @@ interface Attempt {
   /** The significant symptoms that are not listed in the `--accepted` file. */
   readonly symptoms: readonly Symptom[];
   /**
-   * The attempt's result, if it is already known. Undefined if `symptoms` may be a finding, in which case the caller decides the result.
+   * The attempt's result, if it is already known. Undefined if `symptoms` may be a finding, in which case the
+   * caller decides the result.
    */
   readonly verdict: Pick<TrialResult, 'result' | 'detail'> | undefined;
 }
@@ -82,8 +86,8 @@ export class Search {
   }
 
   /**
-   * Runs the trials in order. A trial with a new symptom is repeated at once. Further repeats wait until the end, and the search stops
-   * trying new faults early enough for them to fit in the time budget.
+   * Runs the trials in order. A trial with a new symptom is repeated at once. Further repeats wait until the
+   * end, and the search stops trying new faults early enough for them to fit in the time budget.
    */
   async run(): Promise<void> {
     const work = async (session: Runner) => {
@@ -103,7 +107,10 @@ export class Search {
     this.#signal.throwIfAborted();
   }
 
-  /** Returns the results so far, even after an interruption. Symptoms that were seen only once are reported as intermittent. */
+  /**
+   * Returns the results so far, even after an interruption. Symptoms that were seen only once are reported as
+   * intermittent.
+   */
   result(): Pick<Report, 'findings' | 'intermittent' | 'trials'> {
     const intermittent: Finding[] = [];
     for (const suspect of this.#suspects) {
@@ -116,14 +123,18 @@ export class Search {
     return { findings: this.#findings, intermittent, trials: this.#trials };
   }
 
-  /** Reports whether there is time to start another run and still confirm all pending findings before the deadline. */
+  /**
+   * Reports whether there is time to start another run and still confirm all pending findings before the
+   * deadline.
+   */
   #hasTime(session: Runner): boolean {
     const { budget, deadlineMs, generalize, sessions } = this.#options;
     const distinct = this.#unconfirmed.filter(
       (one) => sameCause([...this.#findings, ...this.#unconfirmed], one, generalize) === one,
     );
     const firstMs = distinct.map(({ trial }) => trial.durationMs);
-    // Reserve time for the confirmation runs and for the trial that is about to start. That trial is counted as one more confirmation run.
+    // Reserve time for the confirmation runs and for the trial that is about to start. That trial is counted
+    // as one more confirmation run.
     const reserveMs = session.repeatMs([...firstMs, ...firstMs.slice(0, 1)]) / sessions.length;
     return (
       this.#untried.length === this.#trials.length ||
@@ -150,7 +161,10 @@ export class Search {
     else this.#unconfirmed.push(suspect);
   }
 
-  /** Records an unconfirmed finding. Its evidence is collected now, because the symptoms may never occur again. */
+  /**
+   * Records an unconfirmed finding. Its evidence is collected now, because the symptoms may never occur
+   * again.
+   */
   async #suspect(
     session: Runner,
     trial: TrialResult,
@@ -180,19 +194,22 @@ export class Search {
     return suspect;
   }
 
-  /** FIND-1: confirms a finding only if the same symptom appears in two runs. Queues the suspect again if it needs another repeat. */
+  /**
+   * FIND-1: confirms a finding only if the same symptom appears in two runs. Queues the suspect again if it
+   * needs another repeat.
+   */
   async #confirm(session: Runner, suspect: Suspect): Promise<void> {
     const { budget, generalize } = this.#options;
     const { trial } = suspect;
     if (suspect.known.length === 0 && this.#merge(trial, suspect.symptoms)) return;
-    // Mark the trial as passed if the fault did not cause the symptoms. That is the case if every symptom is a difference that
-    // also appeared in a fault-free run with the long timeouts.
+    // Mark the trial as passed if the fault did not cause the symptoms. That is the case if every symptom is
+    // a difference that also appeared in a fault-free run with the long timeouts.
     if (suspect.symptoms.every((symptom) => isDifference(symptom) && session.isLate(symptom)))
       return void Object.assign(trial, { result: 'passed', detail: undefined });
     const earlier = budget.aborted ? sameCause(this.#repeated, suspect, generalize) : undefined;
     if (earlier !== undefined) {
-      // An earlier trial had the same symptom but passed when it was rerun with longer timeouts. There is no time left to rerun the current
-      // trial, so give it the result `not-tried`.
+      // An earlier trial had the same symptom but passed when it was rerun with longer timeouts. There is no
+      // time left to rerun the current trial, so give it the result `not-tried`.
       if (earlier.trial.result === 'passed') trial.result = 'not-tried';
       return;
     }
@@ -211,7 +228,8 @@ export class Search {
     // Waiting longer cannot undo what has already happened, such as a repeated action.
     const how = seen.some(canHeal) ? 'patient' : 'hasty';
     const { run, symptoms: all, verdict } = await this.#attempt(session, trial, how, this.#signal);
-    // A slow operator can only explain symptoms from the first run, because later runs already use the long timeouts.
+    // A slow operator can only explain symptoms from the first run, because later runs already use the long
+    // timeouts.
     const wasSlow = run.longestSilenceMs > session.hastyMs && seen === suspect.symptoms;
     const isExplained = (symptom: Symptom) => session.isLate(symptom) || (wasSlow && canHeal(symptom));
     if (verdict !== undefined) {
@@ -239,8 +257,8 @@ export class Search {
     const hasFailed = common.some(({ type }) => type === 'workload-failed');
     if (main === undefined || main !== suspect.symptoms[0] || hasFailed || isExplained(main))
       return undefined;
-    // Only secondary symptoms were reproduced, so keep trying to confirm the main symptom. Use a copy of the trial for this. The report
-    // does not count the copy.
+    // Only secondary symptoms were reproduced, so keep trying to confirm the main symptom. Use a copy of the
+    // trial for this. The report does not count the copy.
     const copy = { ...trial, result: 'not-repeated' } as const;
     const own: Suspect = {
       ...suspect,
@@ -265,7 +283,9 @@ export class Search {
     return { run, ...attemptOf(run, this.#options.accepted) };
   }
 
-  /** Merges the trial into an existing finding with the same cause. Returns false if there is no such finding. */
+  /**
+   * Merges the trial into an existing finding with the same cause. Returns false if there is no such finding.
+   */
   #merge(trial: TrialResult, symptoms: readonly Symptom[]): boolean {
     const known = sameCause(this.#findings, { fault: trial.fault, symptoms }, this.#options.generalize);
     if (known === undefined) return false;

@@ -25,7 +25,9 @@ import { runTrial, type Trial, type TrialOptions } from './trial.ts';
 
 /** The cluster to test on. */
 export interface Cluster {
-  /** Creates an empty cluster, in place of the last one. Returns the path of the administrator's kubeconfig. */
+  /**
+   * Creates an empty cluster, in place of the last one. Returns the path of the administrator's kubeconfig.
+   */
   create(): Promise<string>;
   /** Saves and restores the cluster's state. Undefined if the cluster has to be recreated for each run. */
   readonly saves?: { save(): Promise<void>; reset(): Promise<void> } | undefined;
@@ -51,16 +53,21 @@ export interface SessionOptions {
 
 const UNDISTURBED_RUNS = 3;
 /**
- * How long the first run waits for further changes. It waits longer than later runs, to detect work that the operator starts from a timer.
+ * How long the first run waits for further changes. It waits longer than later runs, to detect work that the
+ * operator starts from a timer.
  */
 const FIRST_QUIET_MS = 6000;
 const FIRST_START_MS = 60_000;
 const QUIET_MS = 400;
-/** The short timeout for a trial's first attempt. That attempt only decides whether the trial is repeated with longer timeouts. */
+/**
+ * The short timeout for a trial's first attempt. That attempt only decides whether the trial is repeated with
+ * longer timeouts.
+ */
 const HASTY_MS = 2000;
 /**
- * The longer timeouts that apply when a trial is repeated. They allow for operators that back off after an error, for the 30 s timeout of
- * `kubectl wait`, and for the 60 s that kopf waits before it retries a handler after any exception.
+ * The longer timeouts that apply when a trial is repeated. They allow for operators that back off after an
+ * error, for the 30 s timeout of `kubectl wait`, and for the 60 s that kopf waits before it retries a handler
+ * after any exception.
  */
 const PATIENCE_MS = { usual: 10_000, afterError: 20_000, workload: 35_000, kopf: 65_000 };
 const RESTLESS_MS = { undisturbed: 30_000, trial: 10_000 };
@@ -87,12 +94,16 @@ export class Session implements Disposable {
 
   constructor(options: SessionOptions) {
     this.#options = options;
-    // Ignore the APIService status, because the API server reports an aggregated API as unavailable whenever the operator is down.
+    // Ignore the APIService status, because the API server reports an aggregated API as unavailable whenever
+    // the operator is down.
     const patterns = [...options.subject.ignore, ...(options.pod === undefined ? [] : ['APIService:status'])];
     this.#ignores = ignoring(patterns, () => this.#connection?.observer.resources);
   }
 
-  /** Runs the workload without faults and returns the baseline. Throws if those runs fail or their results differ. */
+  /**
+   * Runs the workload without faults and returns the baseline. Throws if those runs fail or their results
+   * differ.
+   */
   async learn(): Promise<Baseline> {
     const { settleMs, signal, tell, warn } = this.#options;
     const runs: Run[] = [];
@@ -134,7 +145,9 @@ export class Session implements Disposable {
     throw new Error(['the undisturbed runs disagree.', ...lines.map((line) => `  ${line}`), hint].join('\n'));
   }
 
-  /** Runs the workload once without faults, and returns the objects that the operator still writes afterwards. */
+  /**
+   * Runs the workload once without faults, and returns the objects that the operator still writes afterwards.
+   */
   async loops(): Promise<Loop[]> {
     const { settleMs = PATIENCE_MS.usual, signal, tell, warn } = this.#options;
     const observeMs = settleMs + LOOP_WINDOW_MS;
@@ -186,12 +199,17 @@ export class Session implements Disposable {
     return runsMs.reduce((sum, ms) => sum + ms + (settleMs ?? PATIENCE_MS.afterError), 0);
   }
 
-  /** Reports whether the symptom also appeared in a fault-free run with the long timeouts, which are the ones used to repeat a trial. */
+  /**
+   * Reports whether the symptom also appeared in a fault-free run with the long timeouts, which are the ones
+   * used to repeat a trial.
+   */
   isLate(symptom: Symptom): boolean {
     return this.#lateKeys?.has(keyOfSymptom(symptom)) === true;
   }
 
-  /** Collects a trial's evidence for the report. Must be called before the next run, which resets the cluster. */
+  /**
+   * Collects a trial's evidence for the report. Must be called before the next run, which resets the cluster.
+   */
   async evidenceOf(
     { run, operatorLog, workloadLog, recording: earlier }: Trial,
     symptoms: readonly Symptom[],
@@ -230,8 +248,8 @@ export class Session implements Disposable {
     const isDecided =
       !trial.symptoms.some(isDifference) || trial.symptoms.some(({ type }) => type === 'workload-failed');
     if (how === 'hasty' || isDecided || settleMs !== undefined || this.#lateKeys !== undefined) return trial;
-    // This trial waited longer than the baseline runs did, so it also saw the effects of slow timers such as readiness probes. To learn
-    // those effects, do one fault-free run with the long timeouts.
+    // This trial waited longer than the baseline runs did, so it also saw the effects of slow timers such as
+    // readiness probes. To learn those effects, do one fault-free run with the long timeouts.
     const recording = await this.#options.record?.();
     const { symptoms } = await this.#run({
       ...options,
@@ -299,7 +317,10 @@ export class Session implements Disposable {
     };
   }
 
-  /** Creates the cluster, runs the setup and saves the result. Background processes that the setup starts keep running. */
+  /**
+   * Creates the cluster, runs the setup and saves the result. Background processes that the setup starts keep
+   * running.
+   */
   async #prepare(): Promise<{ upstream: ClientConfig; observer: Observer }> {
     const { cluster, sandbox, pod, signal } = this.#options;
     this[Symbol.dispose]();
@@ -318,7 +339,8 @@ export class Session implements Disposable {
       this.#connection = { upstream: { ...upstream, cert: undefined, key: undefined, token }, observer };
       if (pod.lacksCertificate) await this.#startOnce(this.#connection);
     }
-    // Wait for controllers to finish the work that the setup caused, so that they do not repeat it after each reset.
+    // Wait for controllers to finish the work that the setup caused, so that they do not repeat it after each
+    // reset.
     for (let [count, rounds] = [-1, 0]; count !== observer.changes.length && rounds < 20; rounds++) {
       count = observer.changes.length;
       await realClock.sleep(QUIET_MS, signal);
@@ -328,8 +350,8 @@ export class Session implements Disposable {
   }
 
   /**
-   * Starts the operator once in advance, so that it creates its certificate now instead of spending seconds on that in every run. If this
-   * start fails, the first run reports the problem.
+   * Starts the operator once in advance, so that it creates its certificate now instead of spending seconds
+   * on that in every run. If this start fails, the first run reports the problem.
    */
   async #startOnce(connection: { upstream: ClientConfig; observer: Observer }): Promise<void> {
     const known = { ignores: this.#ignores, pace: UNKNOWN_PACE, startup: undefined };

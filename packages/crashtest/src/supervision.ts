@@ -37,7 +37,8 @@ export interface SupervisionOptions {
 const POLL_MS = 20;
 const EXITS_MAX = 3;
 /**
- * How long the cluster must be idle before an active fault is released. The operator's and the workload's usual pauses are added to this.
+ * How long the cluster must be idle before an active fault is released. The operator's and the workload's
+ * usual pauses are added to this.
  */
 const HOLD_MS = 400;
 const HOLD_MS_MAX = 15_000;
@@ -54,8 +55,8 @@ export class Supervision implements AsyncDisposable {
   /** The last change that counted as activity. */
   lastChange: Change | undefined;
   /**
-   * The longest pause between two changes that count as activity. It does not include time spent waiting for the workload, the fault or a
-   * restart.
+   * The longest pause between two changes that count as activity. It does not include time spent waiting for
+   * the workload, the fault or a restart.
    */
   longestSilenceMs = 0;
   readonly split = noTime();
@@ -69,7 +70,10 @@ export class Supervision implements AsyncDisposable {
   #earlierWrites = 0;
   #activeMs = now();
   #polledMs = now();
-  /** Three timestamps for the active fault: when it took effect, when it was released, and when the operator was ready again. */
+  /**
+   * Three timestamps for the active fault: when it took effect, when it was released, and when the operator
+   * was ready again.
+   */
   readonly #faultMs = { held: Infinity, released: Infinity, recovered: Infinity };
 
   constructor(options: SupervisionOptions) {
@@ -84,7 +88,10 @@ export class Supervision implements AsyncDisposable {
     observer.onChange = (change) => this.#onChange(change);
   }
 
-  /** Starts the proxy and writes the operator's kubeconfig. The operator itself is started by the first call of `waitUntil`. */
+  /**
+   * Starts the proxy and writes the operator's kubeconfig. The operator itself is started by the first call
+   * of `waitUntil`.
+   */
   async startProxy(): Promise<void> {
     const { upstream, sandbox } = this.#options;
     this.#proxy = this.#stack.use(await startProxy(upstream, this.injector));
@@ -107,7 +114,10 @@ export class Supervision implements AsyncDisposable {
     return this.workload;
   }
 
-  /** Supervises the programs until the condition holds or the operator has exited too often. Returns false on a timeout. */
+  /**
+   * Supervises the programs until the condition holds or the operator has exited too often. Returns false on
+   * a timeout.
+   */
   async waitUntil(isDone: () => boolean, limitMs: number): Promise<boolean> {
     for (
       const untilMs = now() + limitMs;
@@ -144,7 +154,10 @@ export class Supervision implements AsyncDisposable {
     return now() - Math.max(this.#activeMs, this.operator.lastActivityMs, this.injector.slowEventMs);
   }
 
-  /** How long the cluster can be idle because of a normal pause in the workload. It is 0 once the workload has ended. */
+  /**
+   * How long the cluster can be idle because of a normal pause in the workload. It is 0 once the workload has
+   * ended.
+   */
   get usualPauseMs(): number {
     return this.workload?.end === undefined ? 2 * this.#options.pace.pauseMs : 0;
   }
@@ -162,8 +175,8 @@ export class Supervision implements AsyncDisposable {
   }
 
   /**
-   * Returns the period during which the operator still saw deleted objects. It extends slightly past the end of the fault, because the
-   * operator needs time to process the events that it missed.
+   * Returns the period during which the operator still saw deleted objects. It extends slightly past the end
+   * of the fault, because the operator needs time to process the events that it missed.
    */
   get staleMs(): [number, number] | undefined {
     const { hooks, startMs } = this.injector;
@@ -192,8 +205,8 @@ export class Supervision implements AsyncDisposable {
   }
 
   #kill(): void {
-    // Pause the workload while the operator is down. Its requests would otherwise fail at the operator's webhooks, which is not a bug in
-    // the operator.
+    // Pause the workload while the operator is down. Its requests would otherwise fail at the operator's
+    // webhooks, which is not a bug in the operator.
     if (!this.injector.hooks.keepsOperatorDown && hasBlockingWebhook(this.#options.observer.objects())) {
       this.workload?.signal('SIGSTOP');
       this.#isWorkloadPaused = true;
@@ -214,14 +227,15 @@ export class Supervision implements AsyncDisposable {
   async #superviseOperator(): Promise<void> {
     const { operator, injector } = this;
     const { exited } = operator;
-    // Do not count a clean exit during startup as a failure. Some operators exit on purpose after creating a certificate, so that their
-    // next start finds it.
+    // Do not count a clean exit during startup as a failure. Some operators exit on purpose after creating a
+    // certificate, so that their next start finds it.
     const asksForRestart =
       exited?.end?.isSuccess === true &&
       this.workload === undefined &&
       injector.writes.length > this.#earlierWrites;
     if (exited !== undefined && !asksForRestart) {
-      // It is normal for an operator to exit on an error during startup and rely on the kubelet to restart it.
+      // It is normal for an operator to exit on an error during startup and rely on the kubelet to restart
+      // it.
       const isExcused =
         this.#exitCount++ === 0 && injector.startMs < this.workloadMs[0] && injector.hasSeenError;
       if (!isExcused) this.fail('operator-exited', `The operator ${exited.end?.text}.`, exited);
@@ -242,8 +256,8 @@ export class Supervision implements AsyncDisposable {
   }
 
   /**
-   * Ends an active fault once the cluster has gone quiet, because there are then no more changes that the fault could hide from the
-   * operator.
+   * Ends an active fault once the cluster has gone quiet, because there are then no more changes that the
+   * fault could hide from the operator.
    */
   #superviseFault(): void {
     const { operator, injector } = this;

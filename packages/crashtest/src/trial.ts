@@ -14,18 +14,22 @@ import { Program } from './program.ts';
 import { Supervision, type SupervisionOptions } from './supervision.ts';
 
 export interface TrialOptions extends SupervisionOptions {
-  /** The keys of the symptoms to ignore. These symptoms also appeared in a run without faults that waited just as long. */
+  /**
+   * The keys of the symptoms to ignore. These symptoms also appeared in a run without faults that waited just
+   * as long.
+   */
   readonly lateKeys: ReadonlySet<string> | undefined;
   /**
-   * The minimum number of writes that the operator is expected to make after the workload starts, in a baseline (fault-free) run. Until the
-   * operator has made that many, the run waits for `patienceMs` instead of `quietMs`.
+   * The minimum number of writes that the operator is expected to make after the workload starts, in a
+   * baseline (fault-free) run. Until the operator has made that many, the run waits for `patienceMs` instead
+   * of `quietMs`.
    */
   readonly writesMin?: number;
   /** How long a cluster without symptoms must stay unchanged to count as settled. */
   readonly quietMs: number;
   /**
-   * Returns how long the cluster must stay unchanged to count as settled. It is used instead of `quietMs` if the cluster has symptoms or
-   * the workload is still waiting.
+   * Returns how long the cluster must stay unchanged to count as settled. It is used instead of `quietMs` if
+   * the cluster has symptoms or the workload is still waiting.
    */
   patienceMs(seen: {
     readonly hasSeenError: boolean;
@@ -38,7 +42,10 @@ export interface TrialOptions extends SupervisionOptions {
   readonly settleMsMax: number;
   /** If set, the run ends this long after the workload, whether or not the cluster has settled. */
   readonly observeMs?: number;
-  /** Called on each poll while the trial waits for one of the user's commands. `silenceMs` is the time since the cluster last changed. */
+  /**
+   * Called on each poll while the trial waits for one of the user's commands. `silenceMs` is the time since
+   * the cluster last changed.
+   */
   readonly onSilence?: (awaited: string, silenceMs: number) => void;
 }
 
@@ -53,7 +60,9 @@ export interface Trial {
   readonly split: TimeSplit;
   /** How long the cluster had been idle when the trial ended. */
   readonly waitedMs: number;
-  /** The longest idle period that was followed by another change. The workload's usual pauses are not counted. */
+  /**
+   * The longest idle period that was followed by another change. The workload's usual pauses are not counted.
+   */
   readonly longestSilenceMs: number;
   readonly startup: Startup;
   readonly operatorLog: string;
@@ -122,8 +131,8 @@ class TrialSteps {
   }
 
   /**
-   * Runs the workload command, and returns whether it succeeded. If the command is still running after the cluster has settled, it counts
-   * as failed.
+   * Runs the workload command, and returns whether it succeeded. If the command is still running after the
+   * cluster has settled, it counts as failed.
    */
   async runWorkload(): Promise<boolean> {
     const supervision = this.#supervision;
@@ -140,7 +149,10 @@ class TrialSteps {
     return false;
   }
 
-  /** Waits until the cluster is quiet. A cluster that looks wrong gets more time, because it may still recover. */
+  /**
+   * Waits until the cluster is quiet. A cluster that looks wrong gets more time, because it may still
+   * recover.
+   */
   async settle(looksWrong = () => this.differences().some(canHeal) || this.#lacksWrites()): Promise<void> {
     const { quietMs, settleMsMax } = this.#options;
     const supervision = this.#supervision;
@@ -158,7 +170,10 @@ class TrialSteps {
     supervision.fail('never-settles', this.#whyUnsettled());
   }
 
-  /** Runs the check command. A failed check is retried once, because it may depend on something that the operator has not repaired yet. */
+  /**
+   * Runs the check command. A failed check is retried once, because it may depend on something that the
+   * operator has not repaired yet.
+   */
   async runCheck(): Promise<void> {
     const { subject, fault } = this.#options;
     if (subject.check === undefined || this.#supervision.hasGivenUp) return;
@@ -188,7 +203,10 @@ class TrialSteps {
     };
   }
 
-  /** Returns the differences between the cluster and the baseline runs. The result is cached until the next change. */
+  /**
+   * Returns the differences between the cluster and the baseline runs. The result is cached until the next
+   * change.
+   */
   differences(): Symptom[] {
     const { observer, baseline, fault, lateKeys } = this.#options;
     const changeCount =
@@ -227,7 +245,10 @@ class TrialSteps {
     };
   }
 
-  /** A race in the workload can explain a different final state, but not an exit, a repeated action or a violated invariant. */
+  /**
+   * A race in the workload can explain a different final state, but not an exit, a repeated action or a
+   * violated invariant.
+   */
   #raceBehind(run: Run, symptoms: readonly Symptom[]): string | undefined {
     const { baseline } = this.#options;
     const { injector, releasedMs } = this.#supervision;

@@ -28,7 +28,10 @@ const PACKAGES = [
  */
 const ONLY_LIVE = /^(@xterm\/|uplot|\.\/lesson-pane|\.\/live-questions|\.\/editor\/editors)/;
 
-/** The sample recording is committed, and the repository contains no third-party code, so it gets these instead. */
+/**
+ * The sample recording is committed, and the repository contains no third-party code, so it gets these
+ * instead.
+ */
 const STAND_INS = [
   { find: /^preact(\/.*)?$/, replacement: join(import.meta.dirname, 'sample/ui.ts') },
   { find: /^yaml$/, replacement: join(import.meta.dirname, 'sample/yaml.ts') },
@@ -36,13 +39,13 @@ const STAND_INS = [
 ];
 
 /**
- * Builds the UI as one HTML file with a placeholder for the recording. The script, styles and fonts are inlined. For the
- * `sample`, the file contains only kubelab's own code and uses the browser's fonts.
+ * Builds the UI as one HTML file with a placeholder for the recording. The script, styles and fonts are
+ * inlined. For the `sample`, the file contains only kubelab's own code and uses the browser's fonts.
  */
 export async function buildTemplate(purpose: 'recording' | 'sample' = 'recording'): Promise<string> {
   const isSample = purpose === 'sample';
-  // Remove the `<link rel="icon">` tag. The script uses the same icon file, and Vite would not inline the icon into the script if the tag
-  // remained.
+  // Remove the `<link rel="icon">` tag. The script uses the same icon file, and Vite would not inline the
+  // icon into the script if the tag remained.
   const handler = (html: string) =>
     html.replace('src/main.tsx', 'src/recording/main.tsx').replace(/<link rel="icon".*/, '');
   const { output } = (await build({
@@ -77,8 +80,8 @@ export async function buildTemplate(purpose: 'recording' | 'sample' = 'recording
       .filter(({ fileName }) => fileName.endsWith(ending))
       .map((file) => (file.type === 'chunk' ? file.code : Buffer.from(file.source).toString()))
       .join('');
-  // Escape `</script` and `<!--` so that the script can be inlined in HTML. They can only occur in strings and regular expressions, where
-  // `\x3c` means the same as `<`.
+  // Escape `</script` and `<!--` so that the script can be inlined in HTML. They can only occur in strings
+  // and regular expressions, where `\x3c` means the same as `<`.
   const script = textOf('.js').replace(/<(?=\/script|!--)/gi, '\\x3c');
   const style = isSample ? textOf('.css').replaceAll(/@font-face\{[^}]*\}/g, '') : textOf('.css');
   const hash = (text: string) => `'sha256-${createHash('sha256').update(text).digest('base64')}'`;

@@ -9,8 +9,8 @@ import { TEMPLATE_FILE } from '../src/server/recording-template.ts';
 import { buildTemplate, PAGE_CONFIG } from './build-template.ts';
 
 /**
- * Builds the UI into `dist`. It is built in a temporary folder and then renamed, so that a running dashboard never serves a partial
- * build.
+ * Builds the UI into `dist`. It is built in a temporary folder and then renamed, so that a running dashboard
+ * never serves a partial build.
  */
 const TARGET = resolve(import.meta.dirname, '../dist');
 const fresh = `${TARGET}.${process.pid}`;

@@ -93,12 +93,13 @@ export const dashboard: ComponentOptions<typeof flags> = {
       log,
       randomBytes,
     });
-    // Track the sockets in order to close them on shutdown, because the server does not close connections that were upgraded to WebSockets.
+    // Track the sockets in order to close them on shutdown, because the server does not close connections
+    // that were upgraded to WebSockets.
     const sockets = new Set<Socket>();
     server.on('connection', (socket) => sockets.add(socket.once('close', () => sockets.delete(socket))));
     await listen(server, { port: Number(port), host });
-    // Build the UI in advance only if the dashboard has its own process. Light labs are started in large numbers and rarely viewed, so they
-    // build it on the first request.
+    // Build the UI in advance only if the dashboard has its own process. Light labs are started in large
+    // numbers and rarely viewed, so they build it on the first request.
     const buildEarly = () =>
       void build.state().catch((err: unknown) => log.warn('failed to check the UI build', { err }));
     const buildTimer = hasOwnProcess ? clock.setTimer(BUILD_DELAY_MS, buildEarly) : undefined;

@@ -29,7 +29,9 @@ export interface FollowDeps extends Omit<ServerDeps, 'cluster' | 'onLoop'> {
   createInformers(): InformerFactory;
 }
 
-/** Starts a server, and resolves when it can answer. The returned function gives the server that is current. */
+/**
+ * Starts a server, and resolves when it can answer. The returned function gives the server that is current.
+ */
 export async function followConfig(deps: FollowDeps): Promise<() => NodeServer> {
   const { client, events, log, clock, metrics, signal, nodeName } = deps;
   const informers = deps.createInformers();

@@ -12,8 +12,8 @@ const flags = {
 } as const satisfies FlagSpecs;
 
 /**
- * Forwards all queries to the node's own name servers. DNS pods need it on a node that is a container, because the node's name server is
- * then on a loopback address, which pods cannot reach.
+ * Forwards all queries to the node's own name servers. DNS pods need it on a node that is a container,
+ * because the node's name server is then on a loopback address, which pods cannot reach.
  */
 export const dnsForwarder: ComponentOptions<typeof flags> = {
   name: 'dns-forwarder',

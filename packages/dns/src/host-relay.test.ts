@@ -9,7 +9,10 @@ import { answer } from './core/query.ts';
 import { startHostRelay } from './host-relay.ts';
 import { DnsListener } from './server.ts';
 
-/** Starts a name server on loopback that answers every query with `data`, and returns its line for resolv.conf. */
+/**
+ * Starts a name server on loopback that answers every query with `data`, and returns its line for
+ * resolv.conf.
+ */
 async function nameServer(t: TestContext, data: string): Promise<string> {
   const server = new DnsListener({
     address: '127.0.0.1',

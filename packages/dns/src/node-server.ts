@@ -14,7 +14,9 @@ import { type Cluster, watchCluster } from './view.ts';
 
 export const RESOLV_CONF = '/etc/resolv.conf';
 
-/** The node's own name servers never lead back to the cluster, so a lab need not send them a probe for loops. */
+/**
+ * The node's own name servers never lead back to the cluster, so a lab need not send them a probe for loops.
+ */
 function withoutNeedlessProbe(server: Line): Line {
   const targets = server.block.flatMap(({ words }) => (words[0] === 'forward' ? words.slice(2) : []));
   if (targets.some((target) => target !== RESOLV_CONF)) return server;

@@ -200,7 +200,8 @@ test('a DnsServer accepts a plain list of upstream servers', async (t) => {
 });
 
 test('with port 0, the server finds a port that is free for both TCP and UDP', async (t) => {
-  // Occupy many ports, so that the server sometimes picks a port that is free for TCP but in use for UDP, and has to retry.
+  // Occupy many ports, so that the server sometimes picks a port that is free for TCP but in use for UDP, and
+  // has to retry.
   for (let count = 0; count < 400; count++) {
     const tcp = createServer().listen(0, '127.0.0.1');
     const udp = createSocket('udp4').bind(0, '127.0.0.1');

@@ -19,7 +19,10 @@ import { FrameReader, frame } from './frames.ts';
 const PANICS = counter('coredns_panics_total', 'Queries that failed because of a bug in the DNS server.');
 
 export interface ListenOptions {
-  /** On a host with several addresses, do not use a wildcard, because its replies may come from another address than the queried one. */
+  /**
+   * On a host with several addresses, do not use a wildcard, because its replies may come from another
+   * address than the queried one.
+   */
   readonly address: string;
   readonly port: number;
   readonly log: Logger;

@@ -6,20 +6,27 @@ import { HEADER_BYTES } from './core/records.ts';
 import { FrameReader, frame } from './frames.ts';
 
 const TIMEOUT_MS = 2000;
-/** A query is sent again if it may have been lost. Clients wait 5 s by default, and should get SERVFAIL before that. */
+/**
+ * A query is sent again if it may have been lost. Clients wait 5 s by default, and should get SERVFAIL before
+ * that.
+ */
 const RETRY_WITHIN_MS = 4500;
 const DNS_PORT = 53;
 
 type Result = Buffer | 'timeout' | 'failed';
 
-/** The address of Docker's embedded DNS server. It is reachable in every container, including a node that runs as a container. */
+/**
+ * The address of Docker's embedded DNS server. It is reachable in every container, including a node that runs
+ * as a container.
+ */
 const DOCKER_RESOLVER = '127.0.0.11';
 /** The file in which systemd-resolved lists its own upstream servers. */
 const RESOLVED_CONF = '/run/systemd/resolve/resolv.conf';
 
 /**
- * Returns the DNS servers for external names. Skips loopback addresses in resolv.conf (except Docker's resolver), because they refer to the
- * host's network namespace, which the node cannot reach. Falls back to systemd-resolved's upstream servers.
+ * Returns the DNS servers for external names. Skips loopback addresses in resolv.conf (except Docker's
+ * resolver), because they refer to the host's network namespace, which the node cannot reach. Falls back to
+ * systemd-resolved's upstream servers.
  */
 export async function upstreamServers(paths = ['/etc/resolv.conf', RESOLVED_CONF]): Promise<string[]> {
   for (const path of paths) {
@@ -41,7 +48,10 @@ export class Upstream {
   readonly #servers: readonly string[];
   /** Servers that failed to answer are tried last, so that a dead server does not delay every query. */
   readonly #silent = new Set<string>();
-  /** No server answered the last query. Retries would then only delay each SERVFAIL on a machine that is offline. */
+  /**
+   * No server answered the last query. Retries would then only delay each SERVFAIL on a machine that is
+   * offline.
+   */
   #isDown = false;
 
   constructor(servers: readonly string[]) {

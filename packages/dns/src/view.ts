@@ -5,7 +5,10 @@ import type { Clock } from '@kubelab/component-base';
 
 const BY_SERVICE = 'service';
 const BY_ADDRESS = 'address';
-/** Queries are answered after this long even if the caches are empty, so that external names resolve while the API is down. */
+/**
+ * Queries are answered after this long even if the caches are empty, so that external names resolve while the
+ * API is down.
+ */
 export const SYNC_MS = 5000;
 
 type HasPod = (namespace: string, address: string) => boolean;

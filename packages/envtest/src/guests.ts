@@ -32,12 +32,15 @@ const POLL_MS = 25;
 /** The capacity is fixed, so that scheduling results do not depend on the machine. */
 const NODE_CAPACITY = 'cpu=64,memory=256Gi,ephemeral-storage=1Ti,pods=250';
 /**
- * Flags that disable leader election and the secure port. There is no standby instance, and the default ports would clash with other tests'
- * clusters.
+ * Flags that disable leader election and the secure port. There is no standby instance, and the default ports
+ * would clash with other tests' clusters.
  */
 const ALONE = { 'leader-elect': false, 'secure-port': 0 };
 
-/** Starts the controller manager, the scheduler and the kubelets in this process, and resolves when they are running. */
+/**
+ * Starts the controller manager, the scheduler and the kubelets in this process, and resolves when they are
+ * running.
+ */
 export async function startGuests(context: Context, cluster: Cluster): Promise<void> {
   const { flags, signal, fatal, onStop } = context;
   const { server, folder, nodes, credentials } = cluster;
@@ -60,7 +63,8 @@ export async function startGuests(context: Context, cluster: Cluster): Promise<v
     'service-cluster-ip-range': serviceRange,
     // Hollow nodes serve no DNS.
     'cluster-dns-ip': '',
-    // Pass the API server's own certificate as the root CA. Go clients accept it in place of the CA certificate.
+    // Pass the API server's own certificate as the root CA. Go clients accept it in place of the CA
+    // certificate.
     'root-ca-file': servingFiles(flags).cert,
     'service-account-private-key-file': flags['service-account-signing-key-file'],
   });
@@ -87,8 +91,8 @@ export async function startGuests(context: Context, cluster: Cluster): Promise<v
 }
 
 /**
- * Waits until the controllers have created a ServiceAccount in the default namespace and all nodes accept pods. There is no timeout here,
- * because envtest has its own.
+ * Waits until the controllers have created a ServiceAccount in the default namespace and all nodes accept
+ * pods. There is no timeout here, because envtest has its own.
  */
 async function untilWorking(context: Context, { server, nodes, credentials }: Cluster): Promise<void> {
   const kubeconfig = await credentials.kubeconfig('kubelab-envtest', server);
@@ -108,8 +112,8 @@ async function untilWorking(context: Context, { server, nodes, credentials }: Cl
 }
 
 /**
- * Finds a free port in advance, because a kubelet advertises the port given in its flag. If another program takes the port first, startup
- * fails and envtest retries.
+ * Finds a free port in advance, because a kubelet advertises the port given in its flag. If another program
+ * takes the port first, startup fails and envtest retries.
  */
 async function freePort(): Promise<number> {
   const probe = createServer().listen(0, '127.0.0.1');

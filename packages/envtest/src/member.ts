@@ -22,7 +22,8 @@ export const envtestApiserver: ComponentOptions<typeof flagSpecs> = {
   readArguments: async (argv) => withoutOtherReleasesGates(argv),
   async start(context) {
     const { flags, clock, onStop } = context;
-    // 1. Create a folder for the other components. envtest removes `--cert-dir` even if it has to kill this process.
+    // 1. Create a folder for the other components. envtest removes `--cert-dir` even if it has to kill this
+    //    process.
     const parent = flags['cert-dir'] ?? tmpdir();
     await mkdir(parent, { recursive: true });
     const folder = await mkdtemp(join(parent, 'kubelab-'));

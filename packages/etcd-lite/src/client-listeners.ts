@@ -7,7 +7,10 @@ import { makeSite } from './http/site.ts';
 import type { Member } from './shell/member.ts';
 import type { ListenerSecurity } from './tls/listener-security.ts';
 
-/** Creates the client listeners. gRPC and HTTP share ports and handlers, unless the flags specify separate ports for HTTP or metrics. */
+/**
+ * Creates the client listeners. gRPC and HTTP share ports and handlers, unless the flags specify separate
+ * ports for HTTP or metrics.
+ */
 export function clientListeners(
   member: Member,
   rpcs: RpcTable,

@@ -1,8 +1,8 @@
 import type { FlagSpecs } from '@kubelab/component-base';
 
 /**
- * The flags of etcd 3.5 with etcd's defaults, unless stated otherwise. Flags that are accepted but have no effect are in
- * `flags/accepted.ts`. Intervals without a unit are milliseconds, as in etcd.
+ * The flags of etcd 3.5 with etcd's defaults, unless stated otherwise. Flags that are accepted but have no
+ * effect are in `flags/accepted.ts`. Intervals without a unit are milliseconds, as in etcd.
  */
 export const etcdFlags = {
   // ---- this member ----

@@ -9,8 +9,8 @@ const TELLS_WHAT_IT_LOADS = `
   await import(${JSON.stringify(new URL('./main.ts', import.meta.url))});
 `;
 /**
- * Modules that must be loaded lazily, because each costs megabytes per member and most members never need them. See `GrpcServer` for why
- * `node:http` is included.
+ * Modules that must be loaded lazily, because each costs megabytes per member and most members never need
+ * them. See `GrpcServer` for why `node:http` is included.
  */
 const LATER = /^node:https?$|node_modules\/(@grpc|jose|bcryptjs|prom-client|yaml)\//;
 

@@ -29,7 +29,10 @@ import { PeerListener } from './transport/peer-listener.ts';
 import { addPeerService } from './transport/peer-service.ts';
 import { PeerStreams } from './transport/peer-streams.ts';
 
-/** How long shutdown waits for active calls before it closes them. A limit is needed because watch streams never end by themselves. */
+/**
+ * How long shutdown waits for active calls before it closes them. A limit is needed because watch streams
+ * never end by themselves.
+ */
 const STOP_GRACE_MS = 200;
 
 export const etcdLite: ComponentOptions<typeof etcdFlags> = {
@@ -54,8 +57,8 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
         log.warn('rejected connection on peer endpoint', { 'remote-addr': address, err }),
     });
     addPeerService(peerServer, peerListener);
-    // This stop hook only matters if startup fails. After a successful startup, the hook registered in step 5 below runs first and stops
-    // `peerServer`.
+    // This stop hook only matters if startup fails. After a successful startup, the hook registered in step 5
+    // below runs first and stops `peerServer`.
     onStop(() => peerServer.stop(0));
     for (const url of flags['listen-peer-urls']) await peerServer.listen(hostPort(url), peerSecurity.at(url));
     // 3. Open the data on disk, and start Raft on it.
@@ -78,7 +81,8 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
       peerTls: peerSecurity.outgoing,
       join: async () => {
         if (isNew) await checkBootstrap(flags, cluster);
-        // `join` never resolves if this member has been removed from the cluster, so also stop waiting when the signal is aborted.
+        // `join` never resolves if this member has been removed from the cluster, so also stop waiting when
+        // the signal is aborted.
         return Promise.race([join(), once(signal, 'abort').then(() => Promise.reject(signal.reason))]);
       },
       onRemoved: leave,
@@ -104,7 +108,8 @@ export const etcdLite: ComponentOptions<typeof etcdFlags> = {
     const isOneOfSeveral = (): boolean => member.clusterView.others().size > 0;
     member.leadership.findLeader(!isOneOfSeveral());
     const clients = clientListeners(member, rpcs, flags, clientSecurity);
-    // 5. Shutdown, in reverse order: transfer leadership, yield the CPU to the other members, then close clients, peers and disk.
+    // 5. Shutdown, in reverse order: transfer leadership, yield the CPU to the other members, then close
+    //    clients, peers and disk.
     onStop(() => peerServer.stop(STOP_GRACE_MS));
     onStop(() => clients.close(STOP_GRACE_MS));
     await clients.open();

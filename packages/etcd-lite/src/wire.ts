@@ -71,7 +71,9 @@ export interface AuthChange {
 
 export type MemberAttributes = Pick<MemberRecord, 'raftId' | 'name' | 'clientUrls' | 'incarnation'>;
 
-/** Describes the cluster to a member that is starting without data. An existing member sends it as a response. */
+/**
+ * Describes the cluster to a member that is starting without data. An existing member sends it as a response.
+ */
 export interface ClusterDescription {
   readonly clusterId: number;
   readonly raftId: string;

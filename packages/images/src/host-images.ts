@@ -40,7 +40,9 @@ export class HostImages {
     return archive;
   }
 
-  /** Reports whether the image is known to have been pulled from, or pushed to, the repository in its name. */
+  /**
+   * Reports whether the image is known to have been pulled from, or pushed to, the repository in its name.
+   */
   async isFromRegistry(name: string, image: HostImage): Promise<boolean> {
     const repository = repositoryOf(name);
     const digest = image.RepoDigests?.find((each) => repositoryOf(each) === repository);

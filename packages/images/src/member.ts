@@ -23,7 +23,10 @@ type Context = ComponentContext<typeof imagesFlags>;
 /** Handles a request on the image server's port, or returns undefined to leave it to the image server. */
 type OtherRoutes = (request: IncomingMessage, response: ServerResponse) => Promise<void> | undefined;
 
-/** The lab's image server and registry. It is the only component with access to the socket of the host's container engine. */
+/**
+ * The lab's image server and registry. It is the only component with access to the socket of the host's
+ * container engine.
+ */
 export const images: ComponentOptions<typeof imagesFlags> = {
   name: 'images',
   summary: "Serves images to nodes, from the lab's archives or from the host's container engine.",
@@ -124,8 +127,8 @@ function listener(
 }
 
 /**
- * Gives the user ownership of the files in the images folder. This process runs as root, and writes files there for image pushes and
- * network partitions.
+ * Gives the user ownership of the files in the images folder. This process runs as root, and writes files
+ * there for image pushes and network partitions.
  */
 export function giveFilesToUser({ flags, log }: Context): Promise<unknown> {
   return giveToOwnerOf(flags['images-dir'], flags['images-dir']).then(

@@ -31,9 +31,10 @@ interface Copy {
 const TOOLBOX: Copy = { id: 'any', source: "kubelab's built-in toolbox", open: openToolbox };
 
 /**
- * Serves images to nodes. `GET /v1/images/inspect?name=` returns `{id, source, architecture, digests, contents}`, `origin`
- * returns `{isFromRegistry}`, and `save` returns a `docker save` archive. All return 404 for an unknown image.
- * With `&accept=zstd`, the archive's layers may be compressed in that format.
+ * Serves images to nodes. `GET /v1/images/inspect?name=` returns
+ * `{id, source, architecture, digests, contents}`, `origin` returns `{isFromRegistry}`, and `save` returns a
+ * `docker save` archive. All return 404 for an unknown image. With `&accept=zstd`, the archive's layers may
+ * be compressed in that format.
  * IMG-1: only nodes (`system:node:…`) are served.
  *
  * The host's container engine has the latest build of an image, unless an archive was loaded since. The

@@ -10,7 +10,10 @@ import { APPLETS_PROGRAM, wgetFiles } from './wget-timeout.ts';
 
 /** These programs are used if the machine has no BusyBox, so that a user can still look around in a pod. */
 const BASIC_PROGRAMS = ['sh', 'cat', 'env', 'ls', 'sleep'];
-/** Before version 2.34, glibc loads these libraries when it first resolves a name, so `ldd` does not list them. */
+/**
+ * Before version 2.34, glibc loads these libraries when it first resolves a name, so `ldd` does not list
+ * them.
+ */
 const RESOLVER_LIBRARIES = ['libnss_dns.so.2', 'libnss_files.so.2', 'libresolv.so.2'];
 const TEXTS = {
   'etc/passwd': 'root:x:0:0:root:/root:/bin/sh\nnobody:x:65534:65534:nobody:/:/bin/sh\n',
@@ -24,14 +27,20 @@ export const mtime = new Date(0);
 interface Contents {
   /** The files to copy from this machine, keyed by their paths in the image. */
   readonly files: ReadonlyMap<string, StrippedProgram & { readonly path: string }>;
-  /** Programs that are generated or modified instead of being copied from the machine, keyed by their paths in the image. */
+  /**
+   * Programs that are generated or modified instead of being copied from the machine, keyed by their paths in
+   * the image.
+   */
   readonly generated: ReadonlyMap<string, Buffer>;
   /** The names of the BusyBox applets. */
   readonly applets: readonly string[];
   readonly libraryFolders: readonly string[];
 }
 
-/** Returns the toolbox's only layer, which has this process's Node.js binary, and BusyBox or a few basic programs. */
+/**
+ * Returns the toolbox's only layer, which has this process's Node.js binary, and BusyBox or a few basic
+ * programs.
+ */
 export async function toolboxLayer(): Promise<{ readonly layer: Readable; readonly env: readonly string[] }> {
   const contents = await findContents();
   const env = ['PATH=/bin', `LD_LIBRARY_PATH=${contents.libraryFolders.join(':')}`];
@@ -63,14 +72,17 @@ async function findContents(): Promise<Contents> {
   };
 }
 
-/** Returns the shared libraries that a program needs. `ldd` fails for a statically linked program, so the result is then empty. */
+/**
+ * Returns the shared libraries that a program needs. `ldd` fails for a statically linked program, so the
+ * result is then empty.
+ */
 async function librariesOf(program: string): Promise<string[]> {
   const lines =
     (await run(['ldd', program]).catch(
       failingWith(NOT_INSTALLED, /not a (valid )?dynamic|^exit 1$|exited with unknown/i),
     )) ?? '';
-  // With musl and newer versions of glibc, `ldd` prints the dynamic loader as "path => path". Programs look for the loader at the first
-  // path.
+  // With musl and newer versions of glibc, `ldd` prints the dynamic loader as "path => path". Programs look
+  // for the loader at the first path.
   return [...lines.matchAll(/(?<=^\s*|=> )\/.*?(?= => | \(0x)/gm)].map(([path]) => join(path));
 }
 

@@ -1,6 +1,7 @@
 #!/bin/sh
-# A wget wrapper for a BusyBox that was built without FEATURE_WGET_TIMEOUT. It implements the option -T SECONDS itself: it removes the
-# option from the arguments, and stops wget when wget has transferred nothing for that long.
+# A wget wrapper for a BusyBox that was built without FEATURE_WGET_TIMEOUT. It implements the option -T
+# SECONDS itself: it removes the option from the arguments, and stops wget when wget has transferred nothing
+# for that long.
 seconds=0 expects=
 for word; do
   shift

@@ -27,10 +27,15 @@ export interface Refusal {
   readonly realm?: string;
 }
 
-/** Enforces the access rules of routes: rate and connection limits, address ranges and basic authentication. */
+/**
+ * Enforces the access rules of routes: rate and connection limits, address ranges and basic authentication.
+ */
 export class AccessGuard {
   readonly #now: () => number;
-  /** The state of the rate limiter: for each route and client address, the time at which the leaky bucket will be empty. */
+  /**
+   * The state of the rate limiter: for each route and client address, the time at which the leaky bucket will
+   * be empty.
+   */
   readonly #served = new Map<string, number>();
   readonly #open = new Map<string, number>();
   readonly #slow = new SlowChecks();
@@ -39,7 +44,10 @@ export class AccessGuard {
     this.#now = now;
   }
 
-  /** Returns why the request is rejected, or undefined if it may pass. `onEnd` registers cleanup to run when the request ends. */
+  /**
+   * Returns why the request is rejected, or undefined if it may pass. `onEnd` registers cleanup to run when
+   * the request ends.
+   */
   async check(
     access: Access,
     { route, address, authorization }: { route: string; address: string; authorization: string | undefined },
@@ -69,7 +77,10 @@ export class AccessGuard {
     return isRight ? undefined : { code: 401, realm: basic.realm };
   }
 
-  /** Checks the basic authentication credentials in `header`. Returns undefined if too many password checks are already queued. */
+  /**
+   * Checks the basic authentication credentials in `header`. Returns undefined if too many password checks
+   * are already queued.
+   */
   async #isAuthenticated(
     basic: BasicAuthentication,
     header: string | undefined,
@@ -80,7 +91,10 @@ export class AccessGuard {
     return isSlow(hash) ? this.#slow.check(password, hash) : isPassword(password, hash);
   }
 
-  /** Adds a request to a leaky bucket that drains at the allowed rate. Returns false if the bucket would overflow. */
+  /**
+   * Adds a request to a leaky bucket that drains at the allowed rate. Returns false if the bucket would
+   * overflow.
+   */
   #take(key: string, { count, periodMs, burst }: Rate): boolean {
     const now = this.#now();
     const each = periodMs / count;
@@ -152,7 +166,10 @@ export class Refusals {
     this.#deps = deps;
   }
 
-  /** Decides whether the client may use the route. The request counts against the connection limit until `client` closes. */
+  /**
+   * Decides whether the client may use the route. The request counts against the connection limit until
+   * `client` closes.
+   */
   async of(
     request: Request,
     client: Response | Duplex,
@@ -160,8 +177,8 @@ export class Refusals {
     listener: Listener,
   ): Promise<RefusalAnswer | Admission> {
     const { ingress, options } = route;
-    // Reject a connection that was not verified against this route's client CAs. Its TLS handshake was for another host, or happened before
-    // the CAs changed. A 421 makes the client retry on a new connection.
+    // Reject a connection that was not verified against this route's client CAs. Its TLS handshake was for
+    // another host, or happened before the CAs changed. A 421 makes the client retry on a new connection.
     if (options.clientAuthorities !== undefined && options.clientAuthorities !== listener.clientAuthorities)
       return refusal(421, 'stream' in request ? {} : { connection: 'close' });
     if (options.access === undefined) return ADMITTED;

@@ -13,7 +13,10 @@ import {
 import { isSame } from './core/is-same.ts';
 import type { IngressFlags } from './flags.ts';
 
-/** The maximum random delay before a write. The controller runs on every node, and the delay usually lets just one of them write. */
+/**
+ * The maximum random delay before a write. The controller runs on every node, and the delay usually lets just
+ * one of them write.
+ */
 const WRITE_DELAY_MS = 300;
 const RETRY_MS = 5000;
 
@@ -31,7 +34,8 @@ export interface AddressesDeps {
 
 /**
  * Maintains the Services from which Gateways and Ingresses get their addresses.
- * ADDRESS-1: a Service is only deleted by a controller that has seen its request end, never by one whose caches are behind.
+ * ADDRESS-1: a Service is only deleted by a controller that has seen its request end, never by one whose
+ * caches are behind.
  */
 export class Addresses {
   readonly #deps: AddressesDeps;
@@ -55,7 +59,10 @@ export class Addresses {
     });
   }
 
-  /** The listener is called when the API server has rejected a Service. Changes of the Services are reported by `Backends`. */
+  /**
+   * The listener is called when the API server has rejected a Service. Changes of the Services are reported
+   * by `Backends`.
+   */
   addListener(listener: () => void): void {
     this.#listeners.push(listener);
   }
@@ -123,7 +130,8 @@ export class Addresses {
     this.#rejections.delete(objectKey(request));
     if (!isManaged(service) || service.metadata.deletionTimestamp !== undefined) return;
     const slices = slicesFor(request, service, this.#nodes.informers.of(Node).list());
-    // The other fields belong to the user, who may want to set `loadBalancerIP` or `loadBalancerSourceRanges`.
+    // The other fields belong to the user, who may want to set `loadBalancerIP` or
+    // `loadBalancerSourceRanges`.
     const own = { metadata: wanted.metadata, spec: { ports: wanted.spec.ports } };
     if (!isSame(service, own)) await client.patch(Service, request.metadata, own, { type: 'merge' });
     for (const slice of slices) {

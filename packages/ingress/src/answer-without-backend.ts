@@ -15,7 +15,10 @@ import {
 } from './request-facts.ts';
 import { redirect, say, writeHead } from './responses.ts';
 
-/** The forwarded ports that clients connect to. A redirect to HTTPS must use the port that the client can reach. */
+/**
+ * The forwarded ports that clients connect to. A redirect to HTTPS must use the port that the client can
+ * reach.
+ */
 export interface PublishedPorts {
   readonly plain: number;
   readonly tls: number;
@@ -41,7 +44,10 @@ export function routeHeaders({ route: { options }, facts, listener }: Exchange):
   };
 }
 
-/** Answers a request that needs no backend, such as a redirect or a rejection. Otherwise, returns its admission. */
+/**
+ * Answers a request that needs no backend, such as a redirect or a rejection. Otherwise, returns its
+ * admission.
+ */
 export async function answerWithoutBackend(
   exchange: Exchange,
   refusals: Refusals,
@@ -106,8 +112,8 @@ function isTooLarge({ request, route }: Exchange): boolean {
 }
 
 /**
- * Returns the port for a redirect to HTTPS: the published TLS port if the client used the published HTTP port, and otherwise the HTTPS
- * listener's own port.
+ * Returns the port for a redirect to HTTPS: the published TLS port if the client used the published HTTP
+ * port, and otherwise the HTTPS listener's own port.
  */
 function tlsPortFor(request: Request, publishedPorts: PublishedPorts | undefined): number {
   const isForwarded =

@@ -21,7 +21,10 @@ export class Backends {
     this.#listeners.push(listener);
   }
 
-  /** Records whether the consumer named `user` needs the caches. A consumer needs them while it has at least one route. */
+  /**
+   * Records whether the consumer named `user` needs the caches. A consumer needs them while it has at least
+   * one route.
+   */
   need(user: string, isNeeded: boolean): void {
     if (isNeeded) this.#users.add(user);
     else this.#users.delete(user);
@@ -35,8 +38,9 @@ export class Backends {
   }
 
   /**
-   * Records whether the part of the controller named `user` needs ConfigMaps. ConfigMaps are watched only while some part needs them. They
-   * contain the CA certificates of BackendTLSPolicies and the custom headers of Ingresses.
+   * Records whether the part of the controller named `user` needs ConfigMaps. ConfigMaps are watched only
+   * while some part needs them. They contain the CA certificates of BackendTLSPolicies and the custom headers
+   * of Ingresses.
    */
   needConfigMaps(user: string, isWanted: boolean): void {
     if (isWanted) this.#readers.add(user);

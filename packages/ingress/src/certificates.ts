@@ -20,7 +20,10 @@ interface Choice {
   readonly mustMatch: boolean;
 }
 
-/** Certificates by host name, from the Secrets that Ingresses refer to. A changed Secret is used from the next connection on. */
+/**
+ * Certificates by host name, from the Secrets that Ingresses refer to. A changed Secret is used from the next
+ * connection on.
+ */
 export class Certificates {
   readonly #log: Logger;
   readonly #loaded = new Map<string, Loaded>();
@@ -30,7 +33,9 @@ export class Certificates {
     this.#log = log;
   }
 
-  /** Updates the mapping from hosts to TLS Secrets. `ingresses` has the oldest first, which wins a conflict. */
+  /**
+   * Updates the mapping from hosts to TLS Secrets. `ingresses` has the oldest first, which wins a conflict.
+   */
   followIngresses(ingresses: readonly AnyIngress[]): void {
     this.#ofIngresses = new Map(ingresses.flatMap(choicesOf).toReversed());
 
@@ -39,8 +44,8 @@ export class Certificates {
   }
 
   /**
-   * Returns the TLS context for a host, or undefined if the host has no usable certificate. Client certificates are verified only against
-   * `clientAuthorities`.
+   * Returns the TLS context for a host, or undefined if the host has no usable certificate. Client
+   * certificates are verified only against `clientAuthorities`.
    */
   find(
     host: string,

@@ -1,6 +1,6 @@
 /**
- * Reads the SNI host name from the first bytes of a TLS connection, so that the connection can be forwarded without being decrypted
- * (RFC 8446 §4.1.2, RFC 6066 §3).
+ * Reads the SNI host name from the first bytes of a TLS connection, so that the connection can be forwarded
+ * without being decrypted (RFC 8446 §4.1.2, RFC 6066 §3).
  */
 
 const HANDSHAKE = 0x16;
@@ -9,7 +9,9 @@ const SERVER_NAME = 0;
 /** A longer ClientHello is not parsed. */
 export const HELLO_BYTES_MAX = 16_384 + 5;
 
-/** Returns the SNI host name in lower case, '' if the client sent none, or undefined if more bytes are needed. */
+/**
+ * Returns the SNI host name in lower case, '' if the client sent none, or undefined if more bytes are needed.
+ */
 export function serverNameOf(bytes: Buffer): string | undefined {
   if (bytes.length < 5) return undefined;
   const end = 5 + bytes.readUInt16BE(3);
@@ -36,7 +38,8 @@ function readServerName(hello: Buffer): string {
   while (at + 4 <= end) {
     const [type, length] = [hello.readUInt16BE(at), hello.readUInt16BE(at + 2)];
     at += 4;
-    // The SNI extension holds a list of names of different types. Host name is the only defined type, so read the first entry.
+    // The SNI extension holds a list of names of different types. Host name is the only defined type, so read
+    // the first entry.
     if (type === SERVER_NAME && length > 5)
       return hello.toString('latin1', at + 5, at + 5 + hello.readUInt16BE(at + 3)).toLowerCase();
     at += length;

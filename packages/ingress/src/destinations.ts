@@ -7,8 +7,8 @@ import type { Listener } from './listener.ts';
 
 export interface DestinationOptions {
   /**
-   * Returns the current routing table. It is called for each request, so a new table applies to the next request and not to requests in
-   * flight.
+   * Returns the current routing table. It is called for each request, so a new table applies to the next
+   * request and not to requests in flight.
    */
   table(): RouteTable;
   readonly random: Random;
@@ -28,7 +28,10 @@ export interface Destination {
   readonly responseHeaders: readonly HeaderChange[];
 }
 
-/** Finds where a request goes: first its route, then one of the route's Services, then the Service's endpoints. */
+/**
+ * Finds where a request goes: first its route, then one of the route's Services, then the Service's
+ * endpoints.
+ */
 export class Destinations {
   readonly #options: DestinationOptions;
   readonly #turns: RoundRobin;
@@ -66,7 +69,10 @@ export class Destinations {
     };
   }
 
-  /** Returns the endpoints in the order in which to try them, and the affinity cookie that pins the client to the first endpoint. */
+  /**
+   * Returns the endpoints in the order in which to try them, and the affinity cookie that pins the client to
+   * the first endpoint.
+   */
   endpoints(
     route: Route,
     upstream: Upstream,

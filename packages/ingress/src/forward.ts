@@ -17,7 +17,10 @@ export interface Outgoing {
   readonly options: RouteOptions;
   /** If set, the backend's certificate is verified. */
   readonly tls?: BackendTls | undefined;
-  /** The request body. It is only read after a backend has accepted the connection, so that another backend can be tried until then. */
+  /**
+   * The request body. It is only read after a backend has accepted the connection, so that another backend
+   * can be tried until then.
+   */
   readonly body: Readable;
   /** The body length that the client declared; undefined if there is no body. */
   readonly length: BodyLength;
@@ -26,7 +29,10 @@ export interface Outgoing {
 
 export interface Answer {
   readonly response: IncomingMessage;
-  /** Only set if the backend switched protocols: the connection to the backend, and the data already received on it. */
+  /**
+   * Only set if the backend switched protocols: the connection to the backend, and the data already received
+   * on it.
+   */
   readonly upgraded?: { readonly socket: Duplex; readonly head: Buffer } | undefined;
 }
 
@@ -114,7 +120,8 @@ export class Forwarder {
           if (bytes > options.bodyBytesMax) request.destroy(new LargeBodyError());
         });
         body.pipe(request);
-        // Discard the rest of the body once the backend stops reading, so that the client can read the response.
+        // Discard the rest of the body once the backend stops reading, so that the client can read the
+        // response.
         request.once('close', () => body.unpipe(request).resume());
       };
       request.once('socket', (socket) => {
@@ -139,11 +146,11 @@ export class Forwarder {
 }
 
 /**
- * FORWARD-1: sets `Content-Length` or `Transfer-Encoding` on every request that has a body. Without one of these headers, the backend would
- * read the body as the next request.
+ * FORWARD-1: sets `Content-Length` or `Transfer-Encoding` on every request that has a body. Without one of
+ * these headers, the backend would read the body as the next request.
  *
- * Node.js sets them by itself only for POST, PUT and PATCH. This function sets them for any method, regardless of the client's `Connection`
- * header and the route's filters.
+ * Node.js sets them by itself only for POST, PUT and PATCH. This function sets them for any method,
+ * regardless of the client's `Connection` header and the route's filters.
  */
 function framed(
   { 'content-length': _length, 'transfer-encoding': _encoding, ...headers }: IncomingHttpHeaders,

@@ -48,7 +48,8 @@ export class GrpcForwarder {
     change: ChangeHeaders,
   ): void {
     const call = this.#call(headers, request, backend);
-    // Use the HTTP/2 stream directly, because Node's response object cannot set END_STREAM on the HEADERS frame.
+    // Use the HTTP/2 stream directly, because Node's response object cannot set END_STREAM on the HEADERS
+    // frame.
     const { stream } = response;
     const answer = (head: OutgoingHttpHeaders, isEnd: boolean) => {
       if (stream.destroyed || stream.closed) return;

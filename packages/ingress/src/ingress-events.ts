@@ -16,8 +16,8 @@ export function missingClassNotice(name: string, ownClass: string): Notice {
 const TOLD_MAX = 10_000;
 
 /**
- * Reports problems of Ingresses and Gateways as events. Every node runs an instance of the controller. All instances use the same event
- * name, so the event is stored only once.
+ * Reports problems of Ingresses and Gateways as events. Every node runs an instance of the controller. All
+ * instances use the same event name, so the event is stored only once.
  */
 export class IngressEvents {
   readonly #deps: IngressEventsDeps;

@@ -2,7 +2,10 @@ import { HEADER_BYTES_MAX, IDLE_CONNECTION } from '@kubelab/component-base/http'
 
 export const CONNECT_TIMEOUT_MS = 3000;
 
-/** `requestTimeout` is disabled, so that uploads have no total time limit. The route's timeout only limits idle time. */
+/**
+ * `requestTimeout` is disabled, so that uploads have no total time limit. The route's timeout only limits
+ * idle time.
+ */
 export const HTTP1_LIMITS = {
   ...IDLE_CONNECTION,
   maxHeaderSize: HEADER_BYTES_MAX,

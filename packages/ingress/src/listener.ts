@@ -7,7 +7,10 @@ export interface Listener {
   readonly isTls: boolean;
   /** The CAs against which the handshake verified the client's certificate. */
   readonly clientAuthorities?: string | undefined;
-  /** Finds the route of a request. Undefined for the nodes' ports 80 and 443, which Gateways and Ingresses share. */
+  /**
+   * Finds the route of a request. Undefined for the nodes' ports 80 and 443, which Gateways and Ingresses
+   * share.
+   */
   readonly findRoute?: (facts: RequestFacts) => Route | undefined;
 }
 

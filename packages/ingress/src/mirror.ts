@@ -12,7 +12,9 @@ export interface Mirror {
   readonly targets: readonly Target[];
 }
 
-/** Sends a copy of a request to each mirror and discards the answers. Returns the body for the real backend. */
+/**
+ * Sends a copy of a request to each mirror and discards the answers. Returns the body for the real backend.
+ */
 export function mirrorRequest(
   request: Request,
   outgoing: Omit<Outgoing, 'body' | 'signal'>,
@@ -23,8 +25,8 @@ export function mirrorRequest(
   const own = new PassThrough();
   request.pipe(own);
   for (const { upstream, targets } of mirrors) {
-    // The backend and the mirror each read at their own speed. A mirror that falls too far behind is aborted, so that it does not slow down
-    // the client.
+    // The backend and the mirror each read at their own speed. A mirror that falls too far behind is aborted,
+    // so that it does not slow down the client.
     const copy = new PassThrough({ highWaterMark: MIRROR_BYTES_MAX });
     request.pipe(copy);
     request.on('data', () => {

@@ -1,4 +1,7 @@
-/** Requests and the responses that ingress-nginx 1.15 gives to them, according to its documentation, end-to-end cases and source. */
+/**
+ * Requests and the responses that ingress-nginx 1.15 gives to them, according to its documentation,
+ * end-to-end cases and source.
+ */
 import assert from 'node:assert/strict';
 import { after, suite, test } from 'node:test';
 import type { Ingress } from '@kubelab/api';

@@ -14,8 +14,8 @@ export class PortFront {
   readonly #behind: () => readonly Server[];
 
   /**
-   * `meet` is called with each new connection, and must pass it to a server. `behind` returns all the servers that `meet` can pass
-   * connections to.
+   * `meet` is called with each new connection, and must pass it to a server. `behind` returns all the servers
+   * that `meet` can pass connections to.
    */
   constructor(meet: (socket: Socket) => void, behind: () => readonly Server[] = () => []) {
     this.#behind = behind;
@@ -43,20 +43,25 @@ export class PortFront {
   close(): Promise<void> {
     return new Promise((resolve) => {
       this.#server.close(() => resolve());
-      // The servers behind this listener have no ports of their own, so closing them only ends their idle connections.
+      // The servers behind this listener have no ports of their own, so closing them only ends their idle
+      // connections.
       for (const server of this.#behind()) server.close(() => undefined);
     });
   }
 }
 
-/** Passes a socket to a TLS or HTTP/2 server. Unlike HTTP/1.1 servers, these do not support half-open connections. */
+/**
+ * Passes a socket to a TLS or HTTP/2 server. Unlike HTTP/1.1 servers, these do not support half-open
+ * connections.
+ */
 export function handOver(socket: Socket, server: Server): void {
   socket.allowHalfOpen = false;
   server.emit('connection', socket);
 }
 
 /**
- * Reads from the socket until `judge` recognizes the protocol. The bytes are then pushed back, so that the protocol's server can read them.
+ * Reads from the socket until `judge` recognizes the protocol. The bytes are then pushed back, so that the
+ * protocol's server can read them.
  */
 export function sniff<T>(
   socket: Socket,
@@ -84,8 +89,8 @@ export function sniff<T>(
 }
 
 /**
- * Reports whether the bytes start with the HTTP/2 preface. Returns undefined until there are enough bytes to distinguish HTTP/2 from
- * HTTP/1.1.
+ * Reports whether the bytes start with the HTTP/2 preface. Returns undefined until there are enough bytes to
+ * distinguish HTTP/2 from HTTP/1.1.
  */
 export function speaksHttp2(bytes: Buffer): boolean | undefined {
   const length = Math.min(bytes.length, HTTP2_PREFACE.length);

@@ -40,7 +40,9 @@ export function factsOf(request: Request): RequestFacts {
   };
 }
 
-/** Splits a request target into path and query. If the target is an absolute URL, its other parts are ignored. */
+/**
+ * Splits a request target into path and query. If the target is an absolute URL, its other parts are ignored.
+ */
 export function splitUrl(url: string): { readonly path: string; readonly query: string } {
   const [, path = '', query = ''] = /^(?:[a-z]+:\/\/[^/?#]*)?([^?#]*)(\?[^#]*)?/i.exec(url) ?? [];
   return { path: path || '/', query };
@@ -54,7 +56,10 @@ export function pathFor(route: Route, request: Request): string {
     : changePath(route.http.rewrite?.path, route.path, path) + query;
 }
 
-/** Returns the headers to send to the backend: the client's headers, plus the X-Forwarded-* headers that identify the client. */
+/**
+ * Returns the headers to send to the backend: the client's headers, plus the X-Forwarded-* headers that
+ * identify the client.
+ */
 export function headersFor(
   request: Request,
   { options, http }: Route,
@@ -118,7 +123,9 @@ export function variablesOf(request: Request, { isTls }: Listener): Variables {
   };
 }
 
-/** Reports whether this is a CORS preflight request, which browsers send before some cross-origin requests. */
+/**
+ * Reports whether this is a CORS preflight request, which browsers send before some cross-origin requests.
+ */
 export function isPreflight(facts: RequestFacts): boolean {
   return facts.method === 'OPTIONS' && facts.header('access-control-request-method') !== undefined;
 }

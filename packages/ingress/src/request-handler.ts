@@ -144,8 +144,8 @@ export class RequestHandler {
   }
 
   /**
-   * Returns the mirrors that receive a copy of this request. Each mirror is included at random, with its configured `share` as the
-   * probability.
+   * Returns the mirrors that receive a copy of this request. Each mirror is included at random, with its
+   * configured `share` as the probability.
    */
   #mirrorsOf(route: Route, facts: RequestFacts): Mirror[] {
     return (route.http?.mirrors ?? [])
@@ -158,8 +158,8 @@ export class RequestHandler {
 }
 
 /**
- * Returns a signal that is aborted when the response is complete, the client disconnects, or the route's request timeout expires (with a
- * 504).
+ * Returns a signal that is aborted when the response is complete, the client disconnects, or the route's
+ * request timeout expires (with a 504).
  */
 function timeLimit(response: Response, timeoutMs: number | undefined): AbortSignal {
   const stop = new AbortController();

@@ -23,8 +23,8 @@ export function passBack(
 }
 
 /**
- * Formats the status line and headers of the response to an upgrade request. If the backend declined the upgrade, the body ends when the
- * connection closes.
+ * Formats the status line and headers of the response to an upgrade request. If the backend declined the
+ * upgrade, the body ends when the connection closes.
  */
 export function headText(
   { statusCode, statusMessage, rawHeaders }: IncomingMessage,
@@ -48,7 +48,10 @@ function isGrpc(response: Response): response is Http2ServerResponse {
   );
 }
 
-/** Sends an error with one line of plain text. A gRPC call gets a gRPC status instead, in headers that end the stream. */
+/**
+ * Sends an error with one line of plain text. A gRPC call gets a gRPC status instead, in headers that end the
+ * stream.
+ */
 export function say(response: Response, code: number, text: string, headers: OutgoingHttpHeaders = {}): void {
   if (isGrpc(response)) {
     const { stream } = response;
@@ -72,7 +75,9 @@ export function redirect(response: Response, code: number, location: string): vo
   response.end(`${code} ${http.STATUS_CODES[code] ?? 'Redirect'}: ${location}\n`);
 }
 
-/** Calls `writeHead` on an HTTP/1.1 or HTTP/2 response. Both have this method, but with incompatible types. */
+/**
+ * Calls `writeHead` on an HTTP/1.1 or HTTP/2 response. Both have this method, but with incompatible types.
+ */
 export function writeHead(response: Response, code: number, headers: OutgoingHttpHeaders): void {
   if ('stream' in response) response.writeHead(code, headers);
   else response.writeHead(code, headers);

@@ -20,7 +20,10 @@ import type { IngressDeps } from './deps.ts';
 import { IngressEvents, missingClassNotice } from './ingress-events.ts';
 import { OtherControllers } from './other-controllers.ts';
 
-/** The maximum random delay before a status write. The controller runs on every node, and the delay usually lets just one of them write. */
+/**
+ * The maximum random delay before a status write. The controller runs on every node, and the delay usually
+ * lets just one of them write.
+ */
 const STATUS_DELAY_MS = 1000;
 
 /** Maintains the table of Ingress routes. */
@@ -66,7 +69,10 @@ export class RoutesWatcher {
     contain(this.#deps.log, 'reading Ingresses', () => this.#ingressesChanged());
   }
 
-  /** The table is compiled on the first access after a change, so that a burst of changes is only compiled once. */
+  /**
+   * The table is compiled on the first access after a change, so that a burst of changes is only compiled
+   * once.
+   */
   get table(): RouteTable {
     this.#table ??= compileRoutes({
       place: this.#deps.place,

@@ -21,17 +21,24 @@ import { RequestHandler, type RequestHandlerOptions } from './request-handler.ts
 
 export interface IngressServerOptions extends RequestHandlerOptions {
   readonly flags: Pick<IngressFlags, 'node-ip' | 'http-port' | 'https-port'>;
-  /** Returns the TLS context for a host name, or undefined to use the default certificate. The context must trust `clientAuthorities`. */
+  /**
+   * Returns the TLS context for a host name, or undefined to use the default certificate. The context must
+   * trust `clientAuthorities`.
+   */
   certificate(host: string, clientAuthorities?: string): SecureContext | undefined;
   readonly defaultCertificate: Certificate;
-  /** Whether the address belongs to one Gateway or to the Ingresses. The node that announces such an address has it on its interface. */
+  /**
+   * Whether the address belongs to one Gateway or to the Ingresses. The node that announces such an address
+   * has it on its interface.
+   */
   isAssigned?(address: string): boolean;
 }
 
 /** The hooks that an optional part adds to the server. */
 export interface ServerPart extends RouteSource {
   /**
-   * Called for each connection to the HTTPS port, before TLS is terminated. Returns true if this `ServerPart` takes over the connection.
+   * Called for each connection to the HTTPS port, before TLS is terminated. Returns true if this `ServerPart`
+   * takes over the connection.
    */
   takeTls(socket: Socket): boolean;
   close(): Promise<void>;
@@ -82,7 +89,10 @@ export class IngressServer {
     return upstream !== undefined;
   }
 
-  /** Keeps a shared port from answering on an assigned address, which it would do if it listens on all addresses of the node. */
+  /**
+   * Keeps a shared port from answering on an assigned address, which it would do if it listens on all
+   * addresses of the node.
+   */
   share(front: PortFront): PortFront {
     if (this.address !== this.options.flags['node-ip'])
       front.refuses = (address) => this.options.isAssigned?.(address) === true;
@@ -120,8 +130,9 @@ export class IngressServer {
   }
 
   /**
-   * Checks the HTTP port and the HTTPS port with `isForOthers`. If it returns true, the server stops listening on that port. If it returns
-   * false, the server resumes listening there. Throws if the port is in use.
+   * Checks the HTTP port and the HTTPS port with `isForOthers`. If it returns true, the server stops
+   * listening on that port. If it returns false, the server resumes listening there. Throws if the port is in
+   * use.
    */
   async leavePorts(isForOthers: (port: number) => boolean): Promise<void> {
     const { 'http-port': plain, 'https-port': secure } = this.options.flags;
@@ -150,8 +161,8 @@ export class IngressServer {
   }
 
   /**
-   * Creates a plaintext port that serves HTTP/1.1 and HTTP/2. For HTTP/2, a client must connect with prior knowledge (h2c without an
-   * upgrade), as gRPC clients do.
+   * Creates a plaintext port that serves HTTP/1.1 and HTTP/2. For HTTP/2, a client must connect with prior
+   * knowledge (h2c without an upgrade), as gRPC clients do.
    */
   createPlainPort(listener: Listener): PortFront {
     const http1 = http.createServer();
@@ -168,8 +179,9 @@ export class IngressServer {
   }
 
   /**
-   * Creates a server that terminates TLS and handles the requests on each connection. The server does not listen on a port itself. It
-   * presents `certificate`, unless `asksIngresses` is set and an Ingress has a certificate for the host.
+   * Creates a server that terminates TLS and handles the requests on each connection. The server does not
+   * listen on a port itself. It presents `certificate`, unless `asksIngresses` is set and an Ingress has a
+   * certificate for the host.
    */
   createTls(
     listener: Listener,
@@ -190,7 +202,10 @@ export class IngressServer {
     return server.on('secureConnection', readAsStream);
   }
 
-  /** The limits are set as properties, so that the same code applies them to the plain server and to the TLS server. */
+  /**
+   * The limits are set as properties, so that the same code applies them to the plain server and to the TLS
+   * server.
+   */
   #serveHttp1(server: Server | Http2SecureServer, listener: Listener): void {
     const shouldUpgradeCallback = (request: IncomingMessage) => this.#requests.isUpgrade(request, listener);
     const events: EventEmitter = Object.assign(server, HTTP1_LIMITS, { shouldUpgradeCallback });
@@ -204,7 +219,8 @@ export class IngressServer {
         client.destroy();
       });
     });
-    // Node starts enforcing the header timeout on the 'listening' event. These servers never listen, so emit it here.
+    // Node starts enforcing the header timeout on the 'listening' event. These servers never listen, so emit
+    // it here.
     events.emit('listening');
   }
 }

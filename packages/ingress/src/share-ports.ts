@@ -8,10 +8,11 @@ import type { IngressServer } from './server.ts';
 const CHECK_MS = 1000;
 
 /**
- * Makes the ingress controller give up its HTTP and HTTPS ports when `hostNetwork` pods on this node need them. A port is released if such
- * a pod declares it. A pod may also listen on a port without declaring it, so if there are no Ingresses or Gateways, any `hostNetwork` pod
- * causes both ports to be released. That last rule does not apply to static pods, such as those of the control plane.
- * A port that an installed ingress controller uses on any node is released too.
+ * Makes the ingress controller give up its HTTP and HTTPS ports when `hostNetwork` pods on this node need
+ * them. A port is released if such a pod declares it. A pod may also listen on a port without declaring it,
+ * so if there are no Ingresses or Gateways, any `hostNetwork` pod causes both ports to be released. That last
+ * rule does not apply to static pods, such as those of the control plane. A port that an installed ingress
+ * controller uses on any node is released too.
  */
 export function sharePorts(
   deps: IngressDeps,

@@ -7,16 +7,24 @@ import { isSame, shaCrypt } from './core/htpasswd.ts';
 /** Limits the queue, because any client can send passwords and each check takes tens of milliseconds. */
 const WAITING_MAX = 32;
 const ANSWERS_MAX = 10_000;
-/** The limit of the system's `crypt`. The cost of SHA-crypt grows with the square of the password's length. */
+/**
+ * The limit of the system's `crypt`. The cost of SHA-crypt grows with the square of the password's length.
+ */
 const PASSWORD_BYTES_MAX = 512;
 
-/** Checks passwords against slow hashes one at a time. Results are cached, because browsers send the password with every request. */
+/**
+ * Checks passwords against slow hashes one at a time. Results are cached, because browsers send the password
+ * with every request.
+ */
 export class SlowChecks {
   readonly #answers = new Map<string, boolean>();
   readonly #turn = new Semaphore(1);
   #waitingCount = 0;
 
-  /** Returns whether the password matches the hash, or undefined if the result is not cached and the queue is full. */
+  /**
+   * Returns whether the password matches the hash, or undefined if the result is not cached and the queue is
+   * full.
+   */
   async check(password: string, hash: string): Promise<boolean | undefined> {
     const key = keyOf(password, hash);
     if (this.#answers.has(key) || this.#waitingCount >= WAITING_MAX) return this.#answers.get(key);

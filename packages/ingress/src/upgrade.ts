@@ -20,9 +20,9 @@ export interface UpgradeRequest {
 }
 
 /**
- * Reports whether to forward a request as a protocol upgrade, rather than serve it as a normal request. An upgrade to HTTP/2 is never
- * forwarded, because later requests on that connection would bypass routing. Such a request is not rejected either, because Java and curl
- * offer this upgrade on ordinary requests.
+ * Reports whether to forward a request as a protocol upgrade, rather than serve it as a normal request. An
+ * upgrade to HTTP/2 is never forwarded, because later requests on that connection would bypass routing. Such
+ * a request is not rejected either, because Java and curl offer this upgrade on ordinary requests.
  */
 export function isUpgrade(request: IncomingMessage, listener: Listener, destinations: Destinations): boolean {
   if (/\b(h2c?|http|tls)\b/i.test(request.headers.upgrade ?? '') || (bodyLengthOf(request) ?? 0) !== 0)

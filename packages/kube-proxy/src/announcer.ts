@@ -9,7 +9,10 @@ import type { addressesOf } from './node-addresses.ts';
 import { TableKeeper } from './table-keeper.ts';
 
 export interface AnnouncerDeps extends NodeDeps {
-  /** Creates the informer factory for watching Nodes. Nodes are watched only while there is an address to announce. */
+  /**
+   * Creates the informer factory for watching Nodes. Nodes are watched only while there is an address to
+   * announce.
+   */
   createInformers(): InformerFactory;
   /** This node's address, or one of each family, separated by a comma. */
   readonly nodeIp: string;
@@ -17,7 +20,10 @@ export interface AnnouncerDeps extends NodeDeps {
   readonly hasIpvs?: boolean;
 }
 
-/** Announces the addresses of LoadBalancer Services on the node network. Each address is announced by one node. */
+/**
+ * Announces the addresses of LoadBalancer Services on the node network. Each address is announced by one
+ * node.
+ */
 export class Announcer {
   readonly #deps: AnnouncerDeps;
   #nodes: Watched | undefined;
@@ -63,11 +69,14 @@ export class Announcer {
     }
   }
 
-  /** Updates the rules for Services with externalTrafficPolicy Local. They are only maintained once such a Service has existed. */
+  /**
+   * Updates the rules for Services with externalTrafficPolicy Local. They are only maintained once such a
+   * Service has existed.
+   */
   async #distribute(announced: ReadonlyMap<string, DeepReadonly<Service>>): Promise<void> {
     const { informers, nodeIp, hasIpvs = false } = this.#deps;
-    // IPVS would capture a packet that is meant for another node, and deliver it to a local pod. Such a packet is
-    // not tracked, so it would also bypass the Service's source ranges.
+    // IPVS would capture a packet that is meant for another node, and deliver it to a local pod. Such a
+    // packet is not tracked, so it would also bypass the Service's source ranges.
     this.#announced = hasIpvs ? new Map() : announced;
     const isLocal = ({ spec }: DeepReadonly<Service>) => spec.externalTrafficPolicy === 'Local';
     if (
@@ -101,7 +110,8 @@ export class Announcer {
     if (balanced.length === 0) return new Map();
     this.#nodes ??= watch(this.#deps.createInformers(), [Node], () => this.#keeper.changed());
     const nodes = this.#nodes.informers.of(Node);
-    // Announce nothing until the node cache has synced. With an incomplete list, several nodes would announce the same address.
+    // Announce nothing until the node cache has synced. With an incomplete list, several nodes would announce
+    // the same address.
     const mine = new Set(nodes.hasSynced() ? announcedBy(nodeName, balanced, nodes.list()) : []);
     return new Map(
       balanced.flatMap(({ address, service }) => (mine.has(address) ? [[address, service]] : [])),

@@ -3,7 +3,9 @@ import type { ComponentOptions } from '@kubelab/component-base';
 import { connect } from './deps.ts';
 import { flags } from './flags.ts';
 
-/** A pod that represents one of this node's built-in components. The container name identifies the component. */
+/**
+ * A pod that represents one of this node's built-in components. The container name identifies the component.
+ */
 export interface BuiltInPod {
   readonly name: string;
   readonly uid: string;
@@ -12,8 +14,8 @@ export interface BuiltInPod {
 }
 
 /**
- * A component that reports the node's built-in pods whenever one changes. It uses kube-proxy's flags, because kube-proxy's identity is
- * allowed to watch pods.
+ * A component that reports the node's built-in pods whenever one changes. It uses kube-proxy's flags, because
+ * kube-proxy's identity is allowed to watch pods.
  */
 export function builtInPods(onPods: (pods: readonly BuiltInPod[]) => void): ComponentOptions<typeof flags> {
   return {

@@ -3,7 +3,9 @@ import { execFile, spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 
-/** Runs in its own network namespace. One client socket keeps sending to a Service while its endpoint changes. */
+/**
+ * Runs in its own network namespace. One client socket keeps sending to a Service while its endpoint changes.
+ */
 const PROGRAM = `
   import { createSocket } from 'node:dgram';
   import { once } from 'node:events';

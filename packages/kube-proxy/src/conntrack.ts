@@ -23,8 +23,8 @@ export async function forgetUdp(endpoints: UdpEndpoints, family: IpFamily, log: 
 }
 
 /**
- * Sets the conntrack TCP timeout sysctls, which are per network namespace. Upstream also sets `nf_conntrack_max`, but that applies to the
- * whole host.
+ * Sets the conntrack TCP timeout sysctls, which are per network namespace. Upstream also sets
+ * `nf_conntrack_max`, but that applies to the whole host.
  */
 export async function setTcpTimeouts(flags: ProxyFlags, log: Logger): Promise<void> {
   for (const state of ['established', 'close-wait'] as const) {

@@ -14,7 +14,10 @@ export interface NodeDeps {
   readonly metrics?: Metrics | undefined;
 }
 
-/** Connects to the API server as kube-proxy, and adds the client and the shared informers to the component's context. */
+/**
+ * Connects to the API server as kube-proxy, and adds the client and the shared informers to the component's
+ * context.
+ */
 export async function connect(context: ComponentContext<typeof flags>) {
   const { client, createInformers } = await connectFromNode(context, 'kube-proxy');
   const nodeName = context.flags['hostname-override'];

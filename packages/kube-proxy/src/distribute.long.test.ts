@@ -1,4 +1,7 @@
-/** Applies the rules of an announcing node in a real kernel. A client and two nodes, each in a network namespace, share a bridge. */
+/**
+ * Applies the rules of an announcing node in a real kernel. A client and two nodes, each in a network
+ * namespace, share a bridge.
+ */
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -17,7 +20,10 @@ const SERVER = `
   require('node:net').createServer((s) => s.on('data', () => s.write(process.argv[1] + ' ' + s.remoteAddress)).on('error', () => {}))
     .listen(80, process.argv[2], () => console.log('up'));
 `;
-/** For each line, opens that many connections and prints the answers. The line \`old\` asks on all earlier connections again. */
+/**
+ * For each line, opens that many connections and prints the answers. The line \`old\` asks on all earlier
+ * connections again.
+ */
 const CLIENT = `
   const { once } = require('node:events');
   const open = [];

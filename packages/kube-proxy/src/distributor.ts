@@ -19,7 +19,10 @@ export interface DistributorDeps extends NodeDeps {
   nodeNamed(name: string): DeepReadonly<Node> | undefined;
 }
 
-/** Maintains the rules of `core/distribute.ts` for one IP family. If the kernel cannot apply them, only this node's pods get traffic. */
+/**
+ * Maintains the rules of `core/distribute.ts` for one IP family. If the kernel cannot apply them, only this
+ * node's pods get traffic.
+ */
 export function distributor(deps: DistributorDeps): TableKeeper<RuleSet> {
   const { clock, log } = deps;
   const address = canonicalAddress(deps.address);

@@ -4,7 +4,8 @@ import { http } from '@kubelab/component-base/http';
 import type { HealthCheck } from '@kubelab/api/service-ports';
 
 /**
- * Responds to load balancer health checks on the health-check node ports: 200 if the node has an endpoint of the Service, otherwise 503.
+ * Responds to load balancer health checks on the health-check node ports: 200 if the node has an endpoint of
+ * the Service, otherwise 503.
  */
 export class HealthServer {
   readonly #log: Logger;

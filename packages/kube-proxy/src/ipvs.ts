@@ -19,24 +19,28 @@ import type { ProxyMode } from './proxy.ts';
 import { nftApplier } from './table-keeper.ts';
 import { runTool, succeeds } from './tools.ts';
 
-/** The dummy interface that holds the Service addresses. It stays down, so that they are not mistaken for node addresses. */
+/**
+ * The dummy interface that holds the Service addresses. It stays down, so that they are not mistaken for node
+ * addresses.
+ */
 export const DUMMY = 'kube-ipvs0';
 
 const SYSCTLS = {
   // Enable conntrack for IPVS connections, because masquerading needs it.
   'vs/conntrack': 1,
-  // Expire the connections to a deleted IPVS real server (a backend). Also expire session affinity to a real server that is draining.
+  // Expire the connections to a deleted IPVS real server (a backend). Also expire session affinity to a real
+  // server that is draining.
   'vs/expire_nodest_conn': 1,
   'vs/expire_quiescent_template': 1,
-  // These settings match upstream's `strictARP` option. Every node binds a load balancer's address, but only the node that announces the
-  // address may answer ARP requests for it.
+  // These settings match upstream's `strictARP` option. Every node binds a load balancer's address, but only
+  // the node that announces the address may answer ARP requests for it.
   'conf/all/arp_ignore': 1,
   'conf/all/arp_announce': 2,
 };
 
 /**
- * The interval between periodic syncs. When the last connection to a draining IPVS real server has closed, the next sync deletes that
- * server.
+ * The interval between periodic syncs. When the last connection to a draining IPVS real server has closed,
+ * the next sync deletes that server.
  */
 const SYNC_PERIOD_MS = 30_000;
 
@@ -46,7 +50,10 @@ interface IpvsRules {
   readonly table: RuleSet;
 }
 
-/** Prepares the node for IPVS mode. Throws if the kernel lacks IPVS support or the IPVS command-line tool is missing. */
+/**
+ * Prepares the node for IPVS mode. Throws if the kernel lacks IPVS support or the IPVS command-line tool is
+ * missing.
+ */
 export async function ipvsMode(settings: IpvsSettings): Promise<ProxyMode<IpvsRules>> {
   const { family = 'IPv4', scheduler } = settings;
   await requireIpvs();
@@ -63,12 +70,14 @@ export async function ipvsMode(settings: IpvsSettings): Promise<ProxyMode<IpvsRu
       const addresses = boundAddresses(servers.values(), settings);
       return { servers, addresses, table: compileIpvsRules([...servers.values()], addresses, settings) };
     },
-    // Install the filtering rules first and bind the Service addresses last, because traffic is accepted as soon as an address is bound.
+    // Install the filtering rules first and bind the Service addresses last, because traffic is accepted as
+    // soon as an address is bound.
     async apply(before, after) {
       await applyTable(before?.table, after.table);
       const listed = listedServers(await runTool('ipvsadm', ['--list', '--numeric']), family);
       const script = ipvsScript(listed, after.servers, scheduler);
-      // Treat any output on stderr as a failure, because ipvsadm's exit code only reflects the last line of the script.
+      // Treat any output on stderr as a failure, because ipvsadm's exit code only reflects the last line of
+      // the script.
       if (script !== '') await runTool('ipvsadm', ['--restore'], script, { failsOnStderr: true });
       await bind(before?.addresses ?? (await addressesOfDummy(family)), after.addresses, family);
     },
@@ -76,8 +85,9 @@ export async function ipvsMode(settings: IpvsSettings): Promise<ProxyMode<IpvsRu
 }
 
 /**
- * Returns the `--node-ip` addresses with their prefix lengths, or all node addresses if the flag is not set. A container's addresses on
- * other networks are also included, because the engine may forward published ports to them.
+ * Returns the `--node-ip` addresses with their prefix lengths, or all node addresses if the flag is not set.
+ * A container's addresses on other networks are also included, because the engine may forward published ports
+ * to them.
  */
 export function nodeNetworks(nodeIp: string | undefined, family: IpFamily): string[] {
   const { otherAddresses } = ownInterfaces();

@@ -9,7 +9,10 @@ import { diffScript, EMPTY, fullScript, type RuleSet } from './core/ruleset.ts';
 import type { ServicePort, Target } from '@kubelab/api/service-ports';
 import { missingExpressions } from './nft.ts';
 
-/** These tests apply real nftables rules in a dedicated network namespace. Three local addresses stand in for pods. */
+/**
+ * These tests apply real nftables rules in a dedicated network namespace. Three local addresses stand in for
+ * pods.
+ */
 const NAMESPACE = `kubelab-proxy-test-${process.pid}`;
 const PODS = ['10.244.0.2', '10.244.0.3', '10.244.0.4'];
 const inside = (words: readonly string[], input?: string) =>
@@ -90,7 +93,8 @@ suite('rules in the kernel', { skip: unavailable() }, () => {
     inside(['ip', 'link', 'set', 'lo', 'up']);
     for (const address of [...PODS, '192.0.2.9'])
       inside(['ip', 'address', 'add', `${address}/32`, 'dev', 'lo']);
-    // Add a default route, like on a real node. Service addresses are not local addresses, so packets to them need a route.
+    // Add a default route, like on a real node. Service addresses are not local addresses, so packets to them
+    // need a route.
     inside(['ip', 'link', 'add', 'out', 'type', 'veth', 'peer', 'name', 'far']);
     for (const link of ['out', 'far']) inside(['ip', 'link', 'set', link, 'up']);
     inside(['ip', 'address', 'add', '198.51.100.1/24', 'dev', 'out']);

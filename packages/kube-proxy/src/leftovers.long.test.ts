@@ -3,8 +3,8 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 
 /**
- * A program that runs in its own network namespace. It applies the rules of three proxy modes, and prints the kernel's state before and
- * after the cleanup.
+ * A program that runs in its own network namespace. It applies the rules of three proxy modes, and prints the
+ * kernel's state before and after the cleanup.
  */
 const PROGRAM = `
   import { execSync } from 'node:child_process';

@@ -89,7 +89,8 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
     await informers.waitForSync(signal);
     for (const proxy of proxies) await proxy.start();
     for (const { settings, mode } of chosen) await removeLeftovers(mode.name, settings);
-    // Set the timeouts after the rules, because the kernel only loads its conntrack module when the first rule needs it.
+    // Set the timeouts after the rules, because the kernel only loads its conntrack module when the first
+    // rule needs it.
     await setTcpTimeouts(flags, log);
     await announcer?.start();
     void policies?.start(signal).catch((err: unknown) => {

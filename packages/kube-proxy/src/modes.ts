@@ -34,7 +34,10 @@ const REQUIRED_EXTENSIONS =
 
 type ModeDeps = Pick<NodeDeps, 'clock' | 'log'>;
 
-/** Returns the requested mode, or else the best one that this machine's kernel and tools support. IPVS is never chosen automatically. */
+/**
+ * Returns the requested mode, or else the best one that this machine's kernel and tools support. IPVS is
+ * never chosen automatically.
+ */
 export async function chooseMode(
   flags: Pick<ProxyFlags, 'proxy-mode' | 'ipvs-scheduler' | 'node-ip'>,
   settings: ProxySettings,
@@ -118,8 +121,8 @@ export function userspaceMode(deps: ModeDeps & Pick<ProxySettings, 'family'>): P
 }
 
 /**
- * Checks that iptables supports a rule by adding and removing a chain that has it. `--test` is not enough, because the legacy
- * tool does not contact the kernel in that mode.
+ * Checks that iptables supports a rule by adding and removing a chain that has it. `--test` is not enough,
+ * because the legacy tool does not contact the kernel in that mode.
  */
 async function acceptsRule(prefix: string, rule: string): Promise<boolean> {
   const restore = (...lines: readonly string[]) =>

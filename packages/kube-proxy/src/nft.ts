@@ -24,8 +24,8 @@ function expressionsOf(family: IpFamily): [string, string][] {
 }
 
 /**
- * Describes the expressions that the kernel or the `nft` tool does not support, since minimal kernels lack some modules. This check does
- * not change any rules.
+ * Describes the expressions that the kernel or the `nft` tool does not support, since minimal kernels lack
+ * some modules. This check does not change any rules.
  */
 export async function missingExpressions(family: IpFamily = 'IPv4'): Promise<string[]> {
   const missing: string[] = [];

@@ -3,7 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { after, suite, test } from 'node:test';
 
 const NAMESPACE = `kubelab-address-test-${process.pid}`;
-/** This program enters only the network namespace, as a node does, so /sys still shows the host's interfaces. */
+/**
+ * This program enters only the network namespace, as a node does, so /sys still shows the host's interfaces.
+ */
 const PROGRAM = `
   import { addressesOf } from ${JSON.stringify(new URL('./node-addresses.ts', import.meta.url).href)};
   const addresses = addressesOf('198.51.100.1');
@@ -28,8 +30,8 @@ suite('load balancer addresses of a node', { skip: unavailable() }, () => {
 
   test("IP addresses are added to and removed from a node's interface without changing its MAC address", () => {
     const set = (...words: string[]) => execFileSync('ip', ['-n', NAMESPACE, ...words], { encoding: 'utf8' });
-    // Name the node's interface `lo`, so that the host has an interface with the same name. In a real lab, the host and each node all have
-    // an eth0.
+    // Name the node's interface `lo`, so that the host has an interface with the same name. In a real lab,
+    // the host and each node all have an eth0.
     set('link', 'add', 'lo0', 'type', 'veth', 'peer', 'name', 'far');
     set('link', 'set', 'lo', 'down');
     set('link', 'set', 'lo', 'name', 'loopback');

@@ -4,14 +4,14 @@ import { hostNetwork } from '@kubelab/api/service-ports';
 import { runTool } from './tools.ts';
 
 /**
- * The label for the proxy's addresses on the interface. It lets the proxy leave other addresses unchanged, and find its own after a
- * restart.
+ * The label for the proxy's addresses on the interface. It lets the proxy leave other addresses unchanged,
+ * and find its own after a restart.
  */
 const LABEL = 'lb';
 
 /**
- * IPv6 addresses cannot have labels, so the proxy recognizes the addresses that it added by their /128 prefix. It marks these addresses as
- * deprecated, so that the node never uses them as source addresses.
+ * IPv6 addresses cannot have labels, so the proxy recognizes the addresses that it added by their /128
+ * prefix. It marks these addresses as deprecated, so that the node never uses them as source addresses.
  */
 const IPV6_BITS = 128;
 
@@ -27,7 +27,9 @@ interface Link {
   }[];
 }
 
-/** Lists, adds and removes load balancer addresses on the network interface that has the node's own address. */
+/**
+ * Lists, adds and removes load balancer addresses on the network interface that has the node's own address.
+ */
 export function addressesOf(nodeIp: string) {
   const [ownIp] = splitList(nodeIp);
   const links = async () => JSON.parse(await runTool('ip', ['-j', 'address', 'show'])) as Link[];
@@ -51,9 +53,10 @@ export function addressesOf(nodeIp: string) {
       const words = ['address', 'replace', hostNetwork(address), 'dev', ifname];
       if (isIpv6) await runTool('ip', ['-6', ...words, 'nodad', 'preferred_lft', '0']);
       else await runTool('ip', [...words, 'label', `${ifname}:${LABEL}`]);
-      // Announce the IP address, because neighbours may still have its previous owner's MAC address cached. Setting the interface's MAC
-      // address to its current value makes the kernel announce all of the interface's IP addresses. The MAC address is not read from /sys,
-      // because on a netns node /sys shows the host's interfaces.
+      // Announce the IP address, because neighbours may still have its previous owner's MAC address cached.
+      // Setting the interface's MAC address to its current value makes the kernel announce all of the
+      // interface's IP addresses. The MAC address is not read from /sys, because on a netns node /sys shows
+      // the host's interfaces.
       const notify = isIpv6 ? `ipv6/conf/${ifname}/ndisc_notify` : `ipv4/conf/${ifname}/arp_notify`;
       await writeFile(`/proc/sys/net/${notify}`, '1');
       await runTool('ip', ['link', 'set', 'dev', ifname, 'address', hardware]);

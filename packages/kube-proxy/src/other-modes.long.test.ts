@@ -3,7 +3,10 @@ import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { after, suite, test } from 'node:test';
 
-/** Tests the modes for kernels without nftables, each in its own network namespace with real rules and sockets. */
+/**
+ * Tests the modes for kernels without nftables, each in its own network namespace with real rules and
+ * sockets.
+ */
 const PODS = ['10.244.0.2', '10.244.0.3'];
 const PORTS = [
   {
@@ -26,8 +29,8 @@ const PORTS = [
 ];
 
 /**
- * The program that runs inside the network namespace. It starts the pods' servers and the proxy mode under test, then connects to the
- * Services and prints the responses.
+ * The program that runs inside the network namespace. It starts the pods' servers and the proxy mode under
+ * test, then connects to the Services and prints the responses.
  */
 const PROGRAM = `
   import net from 'node:net';

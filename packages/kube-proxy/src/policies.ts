@@ -13,7 +13,10 @@ export interface PoliciesDeps extends NodeDeps {
   /** The cluster's IP families. Absent means IPv4. */
   readonly families?: readonly IpFamily[] | undefined;
   apply(script: string): Promise<void>;
-  /** Called for each new policy that kubelab is responsible for, so that the user can be told if this node cannot enforce it. */
+  /**
+   * Called for each new policy that kubelab is responsible for, so that the user can be told if this node
+   * cannot enforce it.
+   */
   onPolicy?(policy: NamedPolicy): void;
   readonly hasIpvs?: boolean;
 }
@@ -23,8 +26,8 @@ interface NamedPolicy {
 }
 
 /**
- * Enforces NetworkPolicies for the pods of this node. Pods, namespaces and nodes are only watched while there is a policy, so a cluster
- * without policies has no extra load.
+ * Enforces NetworkPolicies for the pods of this node. Pods, namespaces and nodes are only watched while there
+ * is a policy, so a cluster without policies has no extra load.
  *
  * POLICY-5: there are no rules while the node's CNI plugin enforces NetworkPolicies.
  */
@@ -68,8 +71,8 @@ export class Policies {
   }
 
   /**
-   * Updates the rules once the caches have synced. Until then the existing rules are kept, because rules built from an incomplete cache
-   * would block allowed connections.
+   * Updates the rules once the caches have synced. Until then the existing rules are kept, because rules
+   * built from an incomplete cache would block allowed connections.
    */
   #changed(): void {
     if (this.#watching?.hasSynced() === false) return;

@@ -21,8 +21,8 @@ export function policyGap({ hasNftables, isUserspace, bridgeBypass }: Facts): st
 }
 
 /**
- * Keeps the Node's annotation equal to `gap`. The API server rejects new policies while a node has one. A failed
- * patch is repeated when the kubelet next updates the Node.
+ * Keeps the Node's annotation equal to `gap`. The API server rejects new policies while a node has one. A
+ * failed patch is repeated when the kubelet next updates the Node.
  */
 export function publishGap(
   { client, informers, log, nodeName }: NodeDeps & { readonly client: KubeClient },

@@ -27,7 +27,10 @@ export interface ProxyMode<Rules = unknown> {
   readonly syncPeriodMs?: number;
   compile(ports: readonly ServicePort[]): Rules;
   apply(before: Rules | undefined, after: Rules): Promise<void>;
-  /** Releases this process's resources. The rules stay in the kernel, so that Services keep working during a restart. */
+  /**
+   * Releases this process's resources. The rules stay in the kernel, so that Services keep working during a
+   * restart.
+   */
   stop?(): void;
 }
 
@@ -54,7 +57,10 @@ export class Proxy {
   readonly #slices: Informer<EndpointSlice>;
   readonly #portList: ServicePortList;
   readonly #keeper: TableKeeper<unknown>;
-  /** `#ports` holds the Service ports whose rules are in the kernel. `#nextPorts` holds those whose rules are about to be written. */
+  /**
+   * `#ports` holds the Service ports whose rules are in the kernel. `#nextPorts` holds those whose rules are
+   * about to be written.
+   */
   #ports: readonly ServicePort[] | undefined;
   #nextPorts: readonly ServicePort[] = [];
   #report: ReturnType<RuleReports['begin']> | undefined;
@@ -111,7 +117,9 @@ export class Proxy {
     }
   }
 
-  /** Call this once the caches have synced, because rules from an incomplete cache would break connections. */
+  /**
+   * Call this once the caches have synced, because rules from an incomplete cache would break connections.
+   */
   start(): Promise<void> {
     return this.#keeper.sync();
   }

@@ -7,12 +7,15 @@ import type { ServicePort } from '@kubelab/api/service-ports';
 
 const GATHER_MS = 500;
 /**
- * How long to pause reporting after the API server rejects a report. Upstream's API server rejects them all, because it has no trace
- * endpoint.
+ * How long to pause reporting after the API server rejects a report. Upstream's API server rejects them all,
+ * because it has no trace endpoint.
  */
 const REFUSED_PAUSE_MS = 600_000;
 
-/** Reports to the API server which writes changed a Service's rules, for `kubelab trace`. Failed reports are dropped. */
+/**
+ * Reports to the API server which writes changed a Service's rules, for `kubelab trace`. Failed reports are
+ * dropped.
+ */
 export class RuleReports {
   readonly #client: Pick<KubeClient, 'raw'>;
   readonly #clock: Clock;
@@ -29,7 +32,9 @@ export class RuleReports {
     this.#node = node;
   }
 
-  /** Records the writes that caused a change to the Service. Must be called from an informer's event handler. */
+  /**
+   * Records the writes that caused a change to the Service. Must be called from an informer's event handler.
+   */
   changed(service: string): void {
     const causes = currentCauses();
     if (causes.length === 0 || this.#clock.monotonic() < this.#pausedUntilMs) return;

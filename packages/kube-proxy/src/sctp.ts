@@ -6,7 +6,10 @@ import type { Logger } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import { runTool } from './tools.ts';
 
-/** Logs why SCTP does not work on this node. The message is logged once, when the first Service with an SCTP port appears. */
+/**
+ * Logs why SCTP does not work on this node. The message is logged once, when the first Service with an SCTP
+ * port appears.
+ */
 export function watchSctp(
   informers: InformerFactory,
   log: Logger,
@@ -26,7 +29,8 @@ export function watchSctp(
 }
 
 /**
- * Returns the reason why SCTP does not work, or undefined if it does. Pods need SCTP sockets, and the rules need SCTP connection tracking.
+ * Returns the reason why SCTP does not work, or undefined if it does. Pods need SCTP sockets, and the rules
+ * need SCTP connection tracking.
  */
 async function sctpProblem(): Promise<string | undefined> {
   const canFollow = existsSync('/proc/sys/net/netfilter/nf_conntrack_sctp_timeout_established');

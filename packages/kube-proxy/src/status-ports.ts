@@ -1,4 +1,7 @@
-/** kube-proxy's two plain HTTP ports: the health port, which load balancers check, and the metrics port, which tools on the node read. */
+/**
+ * kube-proxy's two plain HTTP ports: the health port, which load balancers check, and the metrics port, which
+ * tools on the node read.
+ */
 import { errorMessage, type Logger, type Metrics, METRICS_CONTENT_TYPE } from '@kubelab/component-base';
 import { http } from '@kubelab/component-base/http';
 import type { ProxyFlags } from './flags.ts';

@@ -42,7 +42,9 @@ export class SyncMetrics {
   readonly #deps: NodeDeps;
   readonly #metrics: Metrics;
   readonly #labels: { readonly mode: string; readonly ip_family: IpFamily };
-  /** The earliest change of each EndpointSlice that no sync has seen yet, and of those that are being applied. */
+  /**
+   * The earliest change of each EndpointSlice that no sync has seen yet, and of those that are being applied.
+   */
   #unseen = new Map<string, number>();
   #applying = new Map<string, number>();
   #startMs = 0;

@@ -103,7 +103,8 @@ export class TableKeeper<Rules> {
 }
 
 /**
- * Returns a function that updates one nftables table from one state to the next. `run` executes a script for `nft -f` as one transaction.
+ * Returns a function that updates one nftables table from one state to the next. `run` executes a script for
+ * `nft -f` as one transaction.
  */
 export function nftApplier(table: string, run: (script: string) => Promise<void>) {
   return async (before: RuleSet | undefined, after: RuleSet): Promise<void> => {

@@ -8,8 +8,8 @@ import { isWithin, type Target } from '@kubelab/api/service-ports';
 import { runTool } from './tools.ts';
 
 /**
- * The `ip` arguments for Service addresses on the loopback interface. IPv4 addresses get a label, so that after a restart the proxy can
- * recognize the addresses that it added and leave the others alone.
+ * The `ip` arguments for Service addresses on the loopback interface. IPv4 addresses get a label, so that
+ * after a restart the proxy can recognize the addresses that it added and leave the others alone.
  */
 const PLACES = {
   IPv4: { add: ['dev', 'lo', 'label', 'lo:kube'], all: ['dev', 'lo', 'label', 'lo:kube'], bits: 32 },
@@ -32,8 +32,8 @@ export class UserspaceProxy {
   readonly #family: IpFamily;
   readonly #log: Logger;
   /**
-   * Session affinity: the endpoint that each client is pinned to, and when that affinity expires. Example key:
-   * `tcp 10.96.0.1:443 192.0.2.7`.
+   * Session affinity: the endpoint that each client is pinned to, and when that affinity expires. Example
+   * key: `tcp 10.96.0.1:443 192.0.2.7`.
    */
   readonly #stays = new Map<string, { readonly target: Target; readonly untilMs: number }>();
   #turn = 0;

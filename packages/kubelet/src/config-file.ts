@@ -1,4 +1,7 @@
-/** Converts between the kubelet's command-line flags and a `KubeletConfiguration` (`kubelet.config.k8s.io/v1beta1`). */
+/**
+ * Converts between the kubelet's command-line flags and a `KubeletConfiguration`
+ * (`kubelet.config.k8s.io/v1beta1`).
+ */
 import type { Taint } from '@kubelab/api';
 import { configReader } from '@kubelab/client';
 import type { FlagValue } from '@kubelab/component-base';
@@ -51,7 +54,10 @@ export const readKubeletConfig = configReader({
   },
 });
 
-/** Returns the settings in the form that `/configz` serves. Upstream fields that do not apply to this kubelet are omitted. */
+/**
+ * Returns the settings in the form that `/configz` serves. Upstream fields that do not apply to this kubelet
+ * are omitted.
+ */
 export function kubeletConfiguration(
   flags: KubeletFlags,
   capacity: Amounts,
@@ -83,7 +89,10 @@ export function kubeletConfiguration(
 
 const LISTS = new Set(['clusterDNS', 'allowedUnsafeSysctls', 'preloadedImagesVerificationAllowlist']);
 
-/** Converts a flag value to its KubeletConfiguration form, in which durations are strings and most lists are maps. */
+/**
+ * Converts a flag value to its KubeletConfiguration form, in which durations are strings and most lists are
+ * maps.
+ */
 function shown(field: string, type: string, value: FlagValue | undefined): unknown {
   if (type === 'duration') return goDuration(Number(value));
   if (typeof value !== 'object' || LISTS.has(field)) return value;

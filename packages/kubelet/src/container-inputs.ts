@@ -1,6 +1,6 @@
 /**
- * Builds a container's environment variables, arguments and files from its pod. `crashtest` uses this to run the container's program as a
- * local process.
+ * Builds a container's environment variables, arguments and files from its pod. `crashtest` uses this to run
+ * the container's program as a local process.
  */
 export { containerEnv, expandPath, secretTexts } from './core/env.ts';
 export { expandAll } from './core/expand.ts';

@@ -35,9 +35,14 @@ export interface KubeletContext extends KubeletOptions {
   readonly metrics: Metrics;
   readonly informers: InformerFactory;
   readonly nodes: Informer<Node>;
-  /** The pod workers of this node. They are created first, so that every other part of the kubelet can use them. */
+  /**
+   * The pod workers of this node. They are created first, so that every other part of the kubelet can use
+   * them.
+   */
   readonly workers: PodWorkerRegistry;
-  /** False if the node skips writes that only report normal progress, to reduce the load on the API server. */
+  /**
+   * False if the node skips writes that only report normal progress, to reduce the load on the API server.
+   */
   readonly reportsProgress: boolean;
   /** True if a separately installed CNI plugin provides the pod network. */
   readonly usesCniPlugin: boolean;

@@ -14,7 +14,8 @@ export function createContext(options: KubeletOptions): KubeletContext {
   const { client, clock, flags, log, random, metrics = new Metrics() } = options;
   const { nodeName } = options.facts;
   const informers = options.informers ?? createInformerFactory(client, { clock, log, random });
-  // Watch other Nodes only if they are needed for pod routes, because the upstream API server lets a kubelet read only its own Node.
+  // Watch other Nodes only if they are needed for pod routes, because the upstream API server lets a kubelet
+  // read only its own Node.
   const nodes = flags['manage-network']
     ? informers.of(Node)
     : informers.filtered(Node, { fieldSelector: `metadata.name=${nodeName}` });
@@ -37,7 +38,8 @@ export function createContext(options: KubeletOptions): KubeletContext {
   };
   const event: PodEvent = (pod, type, reason, message, container) => {
     const fieldPath = containerFieldPath(pod, container);
-    // Also log the events of static pods, because the API is down if such a pod is its server or etcd. `kubelab up` reads these lines.
+    // Also log the events of static pods, because the API is down if such a pod is its server or etcd.
+    // `kubelab up` reads these lines.
     if (isStaticPod(pod))
       log[type === 'Normal' ? 'info' : 'warn'](message, {
         pod: pod.metadata.name,

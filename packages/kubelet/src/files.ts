@@ -14,17 +14,22 @@ export async function textOrEmpty(path: string): Promise<string> {
 }
 
 /**
- * Reads a state file, or returns undefined if it does not exist. Other errors are thrown, so that unreadable state is not mistaken for
- * missing state.
+ * Reads a state file, or returns undefined if it does not exist. Other errors are thrown, so that unreadable
+ * state is not mistaken for missing state.
  */
 export function readState(path: string): Promise<string | undefined> {
   return readFile(path, 'utf8').catch(ifMissing);
 }
 
-/** The most recent write to each file. Entries are never removed, because a kubelet has only a few such files. */
+/**
+ * The most recent write to each file. Entries are never removed, because a kubelet has only a few such files.
+ */
 const replacements = new Map<string, Promise<void>>();
 
-/** Replaces a file atomically, so that readers never see partial content, even after a crash. Calls for the same file are serialized. */
+/**
+ * Replaces a file atomically, so that readers never see partial content, even after a crash. Calls for the
+ * same file are serialized.
+ */
 export function writeState(path: string, text: string, mode = 0o600): Promise<void> {
   const replace = async () => {
     await mkdir(dirname(path), { recursive: true });

@@ -388,7 +388,8 @@ describe('the kubelet with a real container engine', { skip: skip ?? false }, ()
     context.diagnostic(
       `engine ${median(engineMs).toFixed(0)} ms, kubelet ${median(kubeletMs).toFixed(0)} ms, ratio ${ratio.toFixed(2)}`,
     );
-    assert.ok(ratio < 2.5, `ratio ${ratio}`); // the benchmark measures this precisely; the test only fails if it is far too slow
+    // the benchmark measures this precisely; the test only fails if it is far too slow
+    assert.ok(ratio < 2.5, `ratio ${ratio}`);
   });
 });
 

@@ -298,8 +298,8 @@ test('MANAGER-1 a restarted kubelet leaves containers running until it has liste
     ...realClock,
     sleep: (ms: number, signal?: AbortSignal) => realClock.sleep(ms / 200, signal),
   };
-  // The new kubelet never lists pods from the API server, because it is still waiting for its Node, which does not exist in the new API
-  // server.
+  // The new kubelet never lists pods from the API server, because it is still waiting for its Node, which
+  // does not exist in the new API server.
   await start({ runtime: first.runtime, registerNode: false, clock });
   await eventually('the runtime was listed several times', () => relists.mock.callCount() > 4);
   assert.deepEqual(

@@ -49,16 +49,23 @@ export interface Kubelet {
   readonly metrics: Metrics;
   /** Rejects if an optional part has invalid flags or state. Await it to get that error before `run`. */
   readonly partsLoaded: Promise<unknown>;
-  /** Runs until the signal is aborted. The pods keep running. `onJoined` is called when the node is registered and knows its pods. */
+  /**
+   * Runs until the signal is aborted. The pods keep running. `onJoined` is called when the node is registered
+   * and knows its pods.
+   */
   run(signal: AbortSignal, onJoined?: () => void): Promise<void>;
-  /** Call this before the node shuts down. Resolves when its pods have terminated or their grace period is over. */
+  /**
+   * Call this before the node shuts down. Resolves when its pods have terminated or their grace period is
+   * over.
+   */
   shutDown(periods: ShutdownPeriods): Promise<void>;
   /** Call this before the whole lab stops. See `lab-stop.ts`. */
   stopForLab(): Promise<void>;
 }
 
 /**
- * Assembles the kubelet. Each part depends only on parts created before it, and no part opens a connection before `run`.
+ * Assembles the kubelet. Each part depends only on parts created before it, and no part opens a connection
+ * before `run`.
  */
 export function createKubelet(options: KubeletOptions): Kubelet {
   const context = createContext(options);

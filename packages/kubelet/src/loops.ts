@@ -2,8 +2,8 @@ import { type Clock, logFailure, type Logger } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 
 /**
- * Runs `work` immediately and then after each interval, until the signal is aborted. Errors are passed to `onError` and do not end the
- * loop.
+ * Runs `work` immediately and then after each interval, until the signal is aborted. Errors are passed to
+ * `onError` and do not end the loop.
  */
 export async function repeat(
   { clock, intervalMs, signal }: { clock: Clock; intervalMs: number; signal: AbortSignal },
@@ -16,7 +16,10 @@ export async function repeat(
   }
 }
 
-/** Runs `work` after each interval, until the signal is aborted. A failure is logged, and does not end the loop. */
+/**
+ * Runs `work` after each interval, until the signal is aborted. A failure is logged, and does not end the
+ * loop.
+ */
 export async function every(
   { clock, log }: { readonly clock: Clock; readonly log: Logger },
   ms: number,
@@ -30,7 +33,10 @@ export async function every(
   }
 }
 
-/** Returns a function that runs `work` once and shares the result among all callers. After a failure, the next call tries again. */
+/**
+ * Returns a function that runs `work` once and shares the result among all callers. After a failure, the next
+ * call tries again.
+ */
 export function onceWithRetry<T>(work: () => Promise<T>): () => Promise<T> {
   let result: Promise<T> | undefined;
   return () =>

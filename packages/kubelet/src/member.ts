@@ -52,21 +52,28 @@ export const kubelet: Member = {
 };
 
 /**
- * Defines a kubelet that supports node shutdown. On startup, the kubelet registers a listener by calling `onShutdown`. When the listener is
- * called, the kubelet terminates its pods and stops. `onLabStop` does the same for the requests of `lab-stop.ts`.
+ * Defines a kubelet that supports node shutdown. On startup, the kubelet registers a listener by calling
+ * `onShutdown`. When the listener is called, the kubelet terminates its pods and stops. `onLabStop` does the
+ * same for the requests of `lab-stop.ts`.
  */
 export function kubeletUntil(onShutdown: Subscribe, onLabStop?: Subscribe): Member {
   return { ...kubelet, start: (context) => start(context, { onShutdown, onLabStop }) };
 }
 
-/** If the lab has not stopped after this long, the command was interrupted, so the kubelet restarts and runs its pods again. */
+/**
+ * If the lab has not stopped after this long, the command was interrupted, so the kubelet restarts and runs
+ * its pods again.
+ */
 const LAB_STOP_MS = 90_000;
 
-/** How many kubelets in one process may join the cluster concurrently. With hundreds, requests would time out and be retried. */
+/**
+ * How many kubelets in one process may join the cluster concurrently. With hundreds, requests would time out
+ * and be retried.
+ */
 const JOINING_MAX = 16;
 /**
- * How long a kubelet may hold one of the `JOINING_MAX` slots. If it has not joined by then, perhaps because of a network partition, the
- * next kubelet gets the slot.
+ * How long a kubelet may hold one of the `JOINING_MAX` slots. If it has not joined by then, perhaps because
+ * of a network partition, the next kubelet gets the slot.
  */
 const TURN_MS = 10_000;
 

@@ -14,7 +14,10 @@ import { sendRequest } from './request.ts';
 
 const ANSWER_MS = 10_000;
 
-/** `members` is the user that the supervisor authenticates as when it writes the pods that represent the lab's components. */
+/**
+ * `members` is the user that the supervisor authenticates as when it writes the pods that represent the lab's
+ * components.
+ */
 type User = 'admin' | 'members';
 
 /** A JSON client for the Kubernetes API. It loads faster and needs less memory than the typed client. */
@@ -23,13 +26,18 @@ export class ApiClient {
   readonly #user: User;
   #agent: Agent | undefined;
 
-  /** `pki` is the folder with `ca.crt` and the user's certificate and key. They are read at the first request. */
+  /**
+   * `pki` is the folder with `ca.crt` and the user's certificate and key. They are read at the first request.
+   */
   constructor(pki: string, user: User) {
     this.#pki = pki;
     this.#user = user;
   }
 
-  /** Returns the response body as text. A DELETE of an object that is already gone returns the JSON text `null`. */
+  /**
+   * Returns the response body as text. A DELETE of an object that is already gone returns the JSON text
+   * `null`.
+   */
   async askText(method: string, url: string, body?: unknown, accept = '*/*'): Promise<string> {
     const headers = {
       accept,
@@ -49,7 +57,10 @@ export class ApiClient {
     return JSON.parse(await this.askText(method, url, body));
   }
 
-  /** Watches a collection, for callers that list it again after a change. `event` gets each event as JSON text. */
+  /**
+   * Watches a collection, for callers that list it again after a change. `event` gets each event as JSON
+   * text.
+   */
   watch(
     url: string,
     on: { readonly event: (json: string) => void; readonly close: () => void },
@@ -86,10 +97,16 @@ export async function adminAccess(lab: DriverLab) {
   return { url: apiUrl(lab), identity: credentialsOf(join(lab.folder.path, 'pki'), 'admin') };
 }
 
-/** Clients are cached, because the API is polled often while a lab starts, and loading the keys would take most of each attempt. */
+/**
+ * Clients are cached, because the API is polled often while a lab starts, and loading the keys would take
+ * most of each attempt.
+ */
 const adminOf = oncePer((lab: DriverLab) => new ApiClient(join(lab.folder.path, 'pki'), 'admin'));
 
-/** Reads a path as the lab's administrator. For resources that the typed client does not support, such as logs. */
+/**
+ * Reads a path as the lab's administrator. For resources that the typed client does not support, such as
+ * logs.
+ */
 export async function readApiText(lab: DriverLab, path: string, accept?: string): Promise<string> {
   return adminOf(lab).askText('GET', `${apiUrl(lab)}${path}`, undefined, accept);
 }
@@ -114,8 +131,9 @@ export async function openApiStream(lab: DriverLab, path: string): Promise<Incom
 const METRICS_MS = 3000;
 
 /**
- * Returns the names of the leaders among the schedulers and controller managers that run upstream's binaries. It reads each process's
- * metrics, because a Lease identifies its holder only by a host name and a random suffix. A process that does not respond is skipped.
+ * Returns the names of the leaders among the schedulers and controller managers that run upstream's binaries.
+ * It reads each process's metrics, because a Lease identifies its holder only by a host name and a random
+ * suffix. A process that does not respond is skipped.
  */
 export async function upstreamLeaders(lab: DriverLab): Promise<string[]> {
   const elected = describeLab(lab.plan).members.filter(

@@ -18,17 +18,22 @@ export interface LoggedFault {
   readonly members: readonly string[];
 }
 
-/** One line of JSON for each operation. The file is in the lab's images folder, which the control service can always access. */
+/**
+ * One line of JSON for each operation. The file is in the lab's images folder, which the control service can
+ * always access.
+ */
 const FILE = 'faults.jsonl';
 /** When the file exceeds this size, its older half is dropped. */
 const BYTES_MAX = 1024 * 1024;
-/** With more members, the first one says little about the recovery, and timing it would slow down a large lab. */
+/**
+ * With more members, the first one says little about the recovery, and timing it would slow down a large lab.
+ */
 const TIMED_MEMBERS_MAX = 3;
 const ifUnwritable = harmless('these files only annotate timelines, and operations must work on a full disk');
 
 /**
- * Runs `work`, and logs it with its start time if it succeeds. If it is a fault, the stopwatch times the first
- * member's recovery. Errors from writing the log are ignored.
+ * Runs `work`, and logs it with its start time if it succeeds. If it is a fault, the stopwatch times the
+ * first member's recovery. Errors from writing the log are ignored.
  */
 export async function logFault(
   images: string,
@@ -73,7 +78,8 @@ export async function loggedFaults(images: string): Promise<LoggedFault[]> {
 }
 
 /**
- * The etcd revisions before and after a reset. A reset bypasses the API servers, so traces use this range to identify the reset's writes.
+ * The etcd revisions before and after a reset. A reset bypasses the API servers, so traces use this range to
+ * identify the reset's writes.
  */
 export interface LoggedReset {
   readonly atMs: number;
@@ -105,7 +111,9 @@ interface Stopwatches<Timing> {
   readonly timings: readonly Timing[];
 }
 
-/** Commands and the stopwatch communicate through files, because a container lab publishes no port for this. */
+/**
+ * Commands and the stopwatch communicate through files, because a container lab publishes no port for this.
+ */
 const STOPWATCH_FILE = 'stopwatch.json';
 /** The longest time that a fault waits for the stopwatch. */
 export const ANNOUNCEMENT_MS = 5000;
@@ -129,7 +137,10 @@ async function announce(images: string, operation: Operation, member: string) {
   return (outcome: Announcement['outcome']) => write(outcome).catch(ifUnwritable);
 }
 
-/** Calls `hear` with each announcement and reset that is logged from now on. Returns a function that stops this. */
+/**
+ * Calls `hear` with each announcement and reset that is logged from now on. Returns a function that stops
+ * this.
+ */
 export async function followAnnouncements(
   images: string,
   hear: (each: Announcement | LoggedFault) => void,

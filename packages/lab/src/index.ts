@@ -1,4 +1,6 @@
-/** Opens an existing lab and operates its members. The other entry points of the package are in `entries/`. */
+/**
+ * Opens an existing lab and operates its members. The other entry points of the package are in `entries/`.
+ */
 export type { DriverLab, MemberState, MemberStatus, TerminalOptions } from './drivers/driver.ts';
 export { askSupervisor, serveSupervisor, type SupervisorRequest } from './drivers/supervisor-protocol.ts';
 export { editedManifest } from './drivers/static-pods.ts';

@@ -1,6 +1,6 @@
 /**
- * Lock files that work across containers, which cannot see each other's processes. The holder keeps changing the
- * file's modification time, and each waiter measures the expiry with its own clock.
+ * Lock files that work across containers, which cannot see each other's processes. The holder keeps changing
+ * the file's modification time, and each waiter measures the expiry with its own clock.
  */
 import { mkdir, open, readFile, readlink, rm, stat, utimes } from 'node:fs/promises';
 import { hostname } from 'node:os';
@@ -57,11 +57,11 @@ export async function takeLock(
 }
 
 /**
- * Locks a folder of saves or images, so that other commands and the control service cannot change it. If the lock is already held, calls
- * `onWait` once and waits.
+ * Locks a folder of saves or images, so that other commands and the control service cannot change it. If the
+ * lock is already held, calls `onWait` once and waits.
  *
- * RESET-3: only one save or reset runs at a time. If its process is killed, the next save or reset is not blocked.
- * If it is suspended, it keeps the lock, or else fails in `requireTurnKept`.
+ * RESET-3: only one save or reset runs at a time. If its process is killed, the next save or reset is not
+ * blocked. If it is suspended, it keeps the lock, or else fails in `requireTurnKept`.
  */
 export async function takeTurn(folder: string, onWait?: () => void): Promise<AsyncDisposable> {
   await mkdir(folder, { recursive: true, mode: 0o700 });

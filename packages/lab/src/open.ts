@@ -9,8 +9,8 @@ import { LabFolder, labNames, type LabState } from './folder/folder.ts';
 export type { OpenLab };
 
 /**
- * Opens the named lab from kubelab's home folder, or else the Compose lab of the current folder. If neither exists, throws a usage error
- * that lists the existing labs.
+ * Opens the named lab from kubelab's home folder, or else the Compose lab of the current folder. If neither
+ * exists, throws a usage error that lists the existing labs.
  */
 export async function openLab(name: string): Promise<OpenLab> {
   const folder = new LabFolder(name);
@@ -23,7 +23,9 @@ export async function openFolder(folder: LabFolder): Promise<OpenLab> {
   return withDriver(folder, await readRestored(folder));
 }
 
-/** Only the supervisor may use a lab that is being restored, because it runs the nodes that receive the data. */
+/**
+ * Only the supervisor may use a lab that is being restored, because it runs the nodes that receive the data.
+ */
 async function readRestored(folder: LabFolder): Promise<LabState | undefined> {
   const state = await folder.read();
   if (state?.isRestoring !== true) return state;
@@ -32,12 +34,18 @@ async function readRestored(folder: LabFolder): Promise<LabState | undefined> {
   );
 }
 
-/** Opens the Compose lab of the current folder. Returns undefined if there is none, or if `name` is not the Compose lab's name. */
+/**
+ * Opens the Compose lab of the current folder. Returns undefined if there is none, or if `name` is not the
+ * Compose lab's name.
+ */
 export async function openCompose(name: string): Promise<OpenLab | undefined> {
   return name === COMPOSE_LAB ? (await import('./compose/open.ts')).composeLab() : undefined;
 }
 
-/** Like `openLab`, but also works for a lab with a damaged state. Returns undefined when nothing is known about the lab. */
+/**
+ * Like `openLab`, but also works for a lab with a damaged state. Returns undefined when nothing is known
+ * about the lab.
+ */
 export async function openForRemoval(name: string): Promise<OpenLab | undefined> {
   const folder = new LabFolder(name);
   const ifDamaged = (error: unknown): undefined => {
@@ -60,7 +68,10 @@ async function withDriver(folder: LabFolder, state: LabState | undefined): Promi
   return { folder, state, plan: state.plan, driver: await driverOf(state.plan.driver, folder) };
 }
 
-/** Returns the member with this name. If there is none, throws a usage error that suggests the most similar name. */
+/**
+ * Returns the member with this name. If there is none, throws a usage error that suggests the most similar
+ * name.
+ */
 export function requireMember(plan: LabPlan, name: string): MemberPlan {
   const member = findMember(plan, name);
   if (member !== undefined) return member;
@@ -91,8 +102,8 @@ export function requireMembers(plan: LabPlan, words: readonly string[]): MemberP
 }
 
 /**
- * Returns the named driver, without importing the other drivers. If `folder` is given, the driver uses the container engine of the lab in
- * that folder.
+ * Returns the named driver, without importing the other drivers. If `folder` is given, the driver uses the
+ * container engine of the lab in that folder.
  */
 export async function driverOf(name: DriverName, folder?: LabFolder): Promise<Driver> {
   switch (name) {

@@ -15,8 +15,8 @@ export function isOperation(text: string): text is Operation {
 }
 
 /**
- * Applies an operation to these members. For `stop` and `kill`, the members are first recorded as down, so that a supervisor that starts in
- * the meantime does not restart them.
+ * Applies an operation to these members. For `stop` and `kill`, the members are first recorded as down, so
+ * that a supervisor that starts in the meantime does not restart them.
  */
 export async function operate(
   lab: OpenLab,
@@ -40,15 +40,15 @@ export async function setDown(
   lab: OpenLab,
   change: (down: readonly string[]) => readonly string[],
 ): Promise<void> {
-  // Record nothing for a Compose lab, because the container engine remembers which containers are stopped. Also, if the lab's folder had a
-  // state file, `kubelab down` would remove the folder.
+  // Record nothing for a Compose lab, because the container engine remembers which containers are stopped.
+  // Also, if the lab's folder had a state file, `kubelab down` would remove the folder.
   if (!describeLab(lab.plan).managesMembers) return;
   await lab.folder.update((state) => ({ ...state, down: [...new Set(change(state.down))] }));
 }
 
 /**
- * Records that these members are down, unless the disk is full, when stopping must still work. The record only
- * keeps a new supervisor from starting them.
+ * Records that these members are down, unless the disk is full, when stopping must still work. The record
+ * only keeps a new supervisor from starting them.
  */
 export async function markDown(lab: OpenLab, members: readonly MemberPlan[]): Promise<void> {
   await setDown(lab, (down) => [...down, ...members.map(({ name }) => name)]).catch(

@@ -8,7 +8,10 @@ export interface Sent extends RequestOptions {
   readonly body?: unknown;
 }
 
-/** Sends a request and returns the response unread. `timeout` is an idle timeout, which also applies while the response is read. */
+/**
+ * Sends a request and returns the response unread. `timeout` is an idle timeout, which also applies while the
+ * response is read.
+ */
 export async function sendRequest(url: string, { body, ...options }: Sent): Promise<IncomingMessage> {
   const open = url.startsWith('http:')
     ? (await import('@kubelab/component-base/http')).http.request

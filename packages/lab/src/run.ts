@@ -21,14 +21,18 @@ export class CommandError extends Error {
   }
 }
 
-/** The number of active `shieldChildren` calls. It is global, because a terminal signals the whole process group. */
+/**
+ * The number of active `shieldChildren` calls. It is global, because a terminal signals the whole process
+ * group.
+ */
 let shieldCount = 0;
 
 /**
- * Protects child processes from Ctrl+C by starting them in their own process group, until the returned object is disposed.
+ * Protects child processes from Ctrl+C by starting them in their own process group, until the returned object
+ * is disposed.
  *
- * Commands that clean up after an interrupt need this. For example, if `docker run` is interrupted, the engine still creates the container,
- * and the cleanup would miss it.
+ * Commands that clean up after an interrupt need this. For example, if `docker run` is interrupted, the
+ * engine still creates the container, and the cleanup would miss it.
  */
 export function shieldChildren(): Disposable {
   shieldCount++;
@@ -40,15 +44,18 @@ export function areChildrenShielded(): boolean {
 }
 
 /**
- * Returns the environment with messages in English, because kubelab reads those of other programs. The character
- * set stays, so that file names are not escaped.
+ * Returns the environment with messages in English, because kubelab reads those of other programs. The
+ * character set stays, so that file names are not escaped.
  */
 export function inEnglish(env: NodeJS.ProcessEnv = process.env): NodeJS.ProcessEnv {
   const { LC_ALL: all, ...rest } = env;
   return { ...rest, ...(all && { LC_CTYPE: all }), LC_MESSAGES: 'C' };
 }
 
-/** Runs a program to completion and returns its stdout as text. Throws `CommandError` if it fails or exceeds the timeout. */
+/**
+ * Runs a program to completion and returns its stdout as text. Throws `CommandError` if it fails or exceeds
+ * the timeout.
+ */
 export function run(words: readonly string[], input?: string, timeoutMs?: number): Promise<string> {
   const [command = '', ...args] = words;
   return new Promise((resolve, reject) => {
@@ -93,7 +100,9 @@ export function failingWith(...patterns: [RegExp, ...RegExp[]]): (error: unknown
   };
 }
 
-/** Like `run`, but returns undefined on any failure. Say in a comment why that is safe, or use `failingWith`. */
+/**
+ * Like `run`, but returns undefined on any failure. Say in a comment why that is safe, or use `failingWith`.
+ */
 export async function tryRun(words: readonly string[], input?: string): Promise<string | undefined> {
   try {
     return await run(words, input);
@@ -121,7 +130,9 @@ export async function runHere([command = '', ...args]: readonly string[]): Promi
   return child.signalCode === null ? (child.exitCode ?? 1) : convertProcessSignalToExitCode(child.signalCode);
 }
 
-/** Runs a program and returns its stdout and stderr as one stream. Destroying the stream kills the program. */
+/**
+ * Runs a program and returns its stdout and stderr as one stream. Destroying the stream kills the program.
+ */
 export function outputOf([command = '', ...args]: readonly string[]): Readable {
   const child = spawn(command, args, { stdio: ['ignore', 'pipe', 'pipe'], env: inEnglish() });
   const output = new PassThrough();

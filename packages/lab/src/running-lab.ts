@@ -6,8 +6,9 @@ import type { Site } from './saves/site.ts';
 import type { Readable } from 'node:stream';
 
 /**
- * The interface through which the control service accesses a running lab. The supervisor's implementation uses the lab's plan and driver.
- * The image server has no plan, so its implementation uses the labels of the lab's containers.
+ * The interface through which the control service accesses a running lab. The supervisor's implementation
+ * uses the lab's plan and driver. The image server has no plan, so its implementation uses the labels of the
+ * lab's containers.
  */
 export interface RunningLab {
   /** The lab's images folder, which also holds its saves and its fault log. */
@@ -39,8 +40,8 @@ export interface RunningMember {
   /** The path of the upstream program, if the member is not kubelab's own. */
   readonly program?: string | undefined;
   /**
-   * True if the member is the leader, but cannot be identified as such from a Lease. That is the case for upstream programs, and for
-   * members that run without leader election.
+   * True if the member is the leader, but cannot be identified as such from a Lease. That is the case for
+   * upstream programs, and for members that run without leader election.
    */
   readonly isLeader?: true | undefined;
   /** True if the control service runs in this member. */
@@ -58,7 +59,9 @@ export interface StoreAccess extends TlsFiles {
 export interface MemberLog {
   /** Returns the lines that have been written so far. */
   written(): Readable | Promise<Readable>;
-  /** Streams the lines that are logged after those that `written()` returned, until the stream is destroyed. */
+  /**
+   * Streams the lines that are logged after those that `written()` returned, until the stream is destroyed.
+   */
   coming(): Readable | Promise<Readable>;
 }
 

@@ -1,7 +1,10 @@
 import { dirname } from 'node:path';
 import { mainFile, sourceFile } from './main-file.ts';
 
-/** How kubelab starts its own processes: with the same Node, the same memory flags and the component's main file. */
+/**
+ * How kubelab starts its own processes: with the same Node, the same memory flags and the component's main
+ * file.
+ */
 const MAINS: Readonly<Record<string, string>> = {
   'etcd-lite': '@kubelab/etcd-lite/main',
   apiserver: '@kubelab/apiserver/main',
@@ -31,35 +34,38 @@ const MAINS: Readonly<Record<string, string>> = {
 export const COMPONENTS = Object.keys(MAINS);
 
 /**
- * Node.js flags that keep heaps small, because a lab runs two dozen processes on one machine. They shrink V8's young generation and release
- * memory early, without slowing a lab noticeably. They also give V8 one compiler thread instead of four, as `./kubelab` does.
- * `images/member.sh` has the same flags.
+ * Node.js flags that keep heaps small, because a lab runs two dozen processes on one machine. They shrink
+ * V8's young generation and release memory early, without slowing a lab noticeably. They also give V8 one
+ * compiler thread instead of four, as `./kubelab` does. `images/member.sh` has the same flags.
  *
- * Avoid adding more V8 flags. Most of them stop Node from using the precompiled code of its built-in modules, which delays the start of
- * each process by 50 ms.
+ * Avoid adding more V8 flags. Most of them stop Node from using the precompiled code of its built-in modules,
+ * which delays the start of each process by 50 ms.
  */
 const NODE_OPTIONS = ['--max-semi-space-size=1', '--no-parallel-scavenge', '--v8-pool-size=1'];
 
-// Disable V8's background threads for etcd. They run at the lowest priority, so on a busy machine etcd would have to wait for them, and
-// their pending work would fill memory.
+// Disable V8's background threads for etcd. They run at the lowest priority, so on a busy machine etcd would
+// have to wait for them, and their pending work would fill memory.
 const ETCD_OPTIONS = ['--max-semi-space-size=2', '--single-threaded-gc', '--no-concurrent-recompilation'];
 
 const OWN_OPTIONS: Readonly<Record<string, readonly string[]>> = {
-  // An API server creates many short-lived objects for each request. With a larger young generation, V8's garbage collector has to copy
-  // fewer of them. The initial size of the old generation postpones the first full collection until the server has started. During
-  // startup, V8 would see a high allocation rate, and let 30 MB of garbage accumulate before the next collection.
+  // An API server creates many short-lived objects for each request. With a larger young generation, V8's
+  // garbage collector has to copy fewer of them. The initial size of the old generation postpones the first
+  // full collection until the server has started. During startup, V8 would see a high allocation rate, and
+  // let 30 MB of garbage accumulate before the next collection.
   apiserver: ['--max-semi-space-size=4', '--initial-old-space-size=28'],
   // A light lab's supervisor runs the API server. It does without the second flag, which delays the start.
   'light-supervisor': ['--max-semi-space-size=4'],
   'etcd-lite': ETCD_OPTIONS,
-  // Stored values count towards V8's memory limit. By default, V8 would run a full collection after every few megabytes of new values.
+  // Stored values count towards V8's memory limit. By default, V8 would run a full collection after every few
+  // megabytes of new values.
   'large-etcd': [...ETCD_OPTIONS, '--heap-growing-percent=100'],
   // A larger young generation, because many nodes may be busy at once.
   'shared-process': ['--max-semi-space-size=16'],
-  // Limit heap growth, because a large lab has several of these processes. By default, V8 lets a heap grow to four times its live size
-  // before it collects garbage.
+  // Limit heap growth, because a large lab has several of these processes. By default, V8 lets a heap grow to
+  // four times its live size before it collects garbage.
   'large-shared-process': ['--max-semi-space-size=4', '--heap-growing-percent=50'],
-  // With hundreds of nodes, so many requests are under way that a small heap would spend a third of the time on collecting garbage.
+  // With hundreds of nodes, so many requests are under way that a small heap would spend a third of the time
+  // on collecting garbage.
   'large-control-plane': ['--max-semi-space-size=16', '--heap-growing-percent=150'],
 };
 
@@ -68,7 +74,10 @@ export interface ProcessWords {
   readonly args: readonly string[];
 }
 
-/** Returns the command that runs `kubelab <words>` as a separate process, with the V8 flags of the component `sizedAs`. */
+/**
+ * Returns the command that runs `kubelab <words>` as a separate process, with the V8 flags of the component
+ * `sizedAs`.
+ */
 export function kubelabCommand(words: readonly string[], sizedAs = words[0] ?? ''): ProcessWords {
   const [component = '', ...rest] = words;
   return {
@@ -77,7 +86,10 @@ export function kubelabCommand(words: readonly string[], sizedAs = words[0] ?? '
   };
 }
 
-/** Returns the folder that contains a program and everything it imports: a checkout, or the folder that a package was installed into. */
+/**
+ * Returns the folder that contains a program and everything it imports: a checkout, or the folder that a
+ * package was installed into.
+ */
 export function programFolder(path: string): string {
   return /^(.+?)\/(?:node_modules|packages|\.cache)\//.exec(path)?.[1] ?? dirname(path);
 }

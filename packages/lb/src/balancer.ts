@@ -17,8 +17,9 @@ export interface Address {
 /**
  * Forwards TCP connections to the backends in round-robin order. TLS is passed through unchanged.
  *
- * LB-1: a client's connection is only refused after every backend has refused it. A backend that has refused a connection is tried last
- * until it responds again, so that a dead backend does not keep delaying connections.
+ * LB-1: a client's connection is only refused after every backend has refused it. A backend that has refused
+ * a connection is tried last until it responds again, so that a dead backend does not keep delaying
+ * connections.
  */
 export class Balancer {
   readonly #options: BalancerOptions;

@@ -1,4 +1,7 @@
-/** Reads, runs and verifies lessons. `tutor/serve.ts` is a separate entry point, because only the background process needs it. */
+/**
+ * Reads, runs and verifies lessons. `tutor/serve.ts` is a separate entry point, because only the background
+ * process needs it.
+ */
 export { REPORTS } from './core/progress.ts';
 export { type Driver, oneLine } from './core/risks.ts';
 export { terminalText } from './core/terminal-text.ts';

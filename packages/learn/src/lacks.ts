@@ -91,8 +91,8 @@ export async function unmetRequirements(
 }
 
 /**
- * Returns the images that are not available locally and whose registry is unreachable. It only checks that the registry responds, because
- * some lessons deliberately use images that do not exist.
+ * Returns the images that are not available locally and whose registry is unreachable. It only checks that
+ * the registry responds, because some lessons deliberately use images that do not exist.
  */
 async function unreachableImages(
   images: readonly string[],
@@ -117,7 +117,10 @@ async function unreachableImages(
   return (await Promise.all(verdicts)).flat();
 }
 
-/** Reports whether the host responds. It connects from the node without a proxy, as the lesson's scripts would. */
+/**
+ * Reports whether the host responds. It connects from the node without a proxy, as the lesson's scripts
+ * would.
+ */
 export async function hostAnswers(host: string, machine: Pick<Machine, 'run'>): Promise<boolean> {
   const { code } = await machine.run([
     'curl',
@@ -129,7 +132,10 @@ export async function hostAnswers(host: string, machine: Pick<Machine, 'run'>): 
   return !CURL_NO_ANSWER.includes(code);
 }
 
-/** Reports whether the registry responds. The check runs on the node and uses the container runtime's mirrors and proxies. */
+/**
+ * Reports whether the registry responds. The check runs on the node and uses the container runtime's mirrors
+ * and proxies.
+ */
 export async function registryAnswers(
   registry: string,
   { registryMirrors = [], insecureRegistries = [], env = {} }: EngineSettings,

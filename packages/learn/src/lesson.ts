@@ -13,8 +13,8 @@ const TEXT_BYTES_MAX = 256 << 10;
 const ASSETS_BYTES_MAX = 64 << 20;
 const COURSE_DEPTH_MAX = 4;
 /**
- * The assets that are copied by default. Authors who test their scripts in the lesson's folder often use a file such as `assets/web.yaml`
- * without listing it as an asset.
+ * The assets that are copied by default. Authors who test their scripts in the lesson's folder often use a
+ * file such as `assets/web.yaml` without listing it as an asset.
  */
 const UNLISTED: Asset = {
   nodeIndex: 0,
@@ -54,7 +54,9 @@ export function isBuiltIn({ folder }: Lesson): boolean {
   return lessonFolders().includes(folder);
 }
 
-/** Returns the lesson folders in `folder`, in the order given by its `structure.json`, or else sorted by name. */
+/**
+ * Returns the lesson folders in `folder`, in the order given by its `structure.json`, or else sorted by name.
+ */
 export function lessonFolders(folder = COURSE, depth = 0): string[] {
   if (exists(join(folder, 'index.json'))) return [folder];
   if (depth > COURSE_DEPTH_MAX || statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true)
@@ -103,7 +105,8 @@ export function readAssets(lesson: Lesson): { readonly files: AssetFile[]; reado
   const missing: string[] = [];
   let byteCount = 0;
   for (const asset of lesson.assets.length > 0 ? lesson.assets : [UNLISTED]) {
-    // Resolve any leading `../` separately from the glob, so that such a pattern works even if the `assets` folder does not exist.
+    // Resolve any leading `../` separately from the glob, so that such a pattern works even if the `assets`
+    // folder does not exist.
     const [, ups = '', pattern = ''] = /^((?:\.\.\/)*)(.*)$/.exec(asset.file) ?? [];
     const from = resolve(cwd, ups);
     const paths = globSync(pattern, { cwd: from })
@@ -142,7 +145,10 @@ export function isFile(path: string): boolean {
   return exists(path) && statSync(path).isFile();
 }
 
-/** Reports whether the file is inside the folder, and no part of its relative path is hidden. Symbolic links are resolved. */
+/**
+ * Reports whether the file is inside the folder, and no part of its relative path is hidden. Symbolic links
+ * are resolved.
+ */
 export function isVisibleIn(path: string, folder: string): boolean {
   return !relative(folder, realpathSync(path))
     .split(sep)
@@ -157,8 +163,8 @@ export function readTextFile(path: string): string {
 }
 
 /**
- * Returns the path, or throws if the file is outside the lesson and its course. LEARN-4: outside files are never copied into the lab, where
- * a script could upload them anywhere.
+ * Returns the path, or throws if the file is outside the lesson and its course. LEARN-4: outside files are
+ * never copied into the lab, where a script could upload them anywhere.
  */
 function ownFile({ folder }: Lesson, path: string): string {
   if (!isFile(path)) throw new Error(`${join(folder, 'index.json')} refers to ${path}, which is not a file`);
@@ -172,8 +178,8 @@ function ownFile({ folder }: Lesson, path: string): string {
 }
 
 /**
- * Reports whether the file is inside `assets` after resolving symlinks. A hidden file or folder, such as `.vimrc`, is accepted only if the
- * pattern lists it by name.
+ * Reports whether the file is inside `assets` after resolving symlinks. A hidden file or folder, such as
+ * `.vimrc`, is accepted only if the pattern lists it by name.
  */
 function isNamedAsset(assets: string, path: string, { file }: Asset): boolean {
   const named = file.split('/');

@@ -1,4 +1,7 @@
-/** Installs a lesson's tools and files on a node, and runs its scripts there. The code that runs on the node is in `inside/`. */
+/**
+ * Installs a lesson's tools and files on a node, and runs its scripts there. The code that runs on the node
+ * is in `inside/`.
+ */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readdirSync, readFileSync } from 'node:fs';
@@ -22,15 +25,15 @@ export const KIT = '/run/lesson/kit';
 const SYSTEMD_SOCKET = '/run/systemd/private';
 const OUTPUT_CHARACTERS_MAX = 64 << 10;
 /**
- * How long to wait for remaining output after a process exits. The wait is limited, because a script's background process may hold the
- * output open.
+ * How long to wait for remaining output after a process exits. The wait is limited, because a script's
+ * background process may hold the output open.
  */
 const LAST_OUTPUT_MS = 500;
 
 const PROGRAMS: Readonly<Record<string, string>> = {
   'bin/k': 'exec kubectl "$@"',
-  // The cleanup between lessons kills processes that have KUBELAB_LESSON set. Unset that variable, because this client may be the one that
-  // started the cleanup and must not be killed.
+  // The cleanup between lessons kills processes that have KUBELAB_LESSON set. Unset that variable, because
+  // this client may be the one that started the cleanup and must not be killed.
   'bin/kubelab': `exec env -u KUBELAB_LESSON node --no-warnings ${KIT}/client.ts kubelab "$@"`,
   'bin/ssh': `exec node --no-warnings ${KIT}/client.ts ssh "$@"`,
   'bin/sudo':
@@ -38,7 +41,9 @@ const PROGRAMS: Readonly<Record<string, string>> = {
   'spare/vim': 'exec vi "$@"',
 };
 
-/** A `block` is a code block from a step's text. It serves as the solution if the step has no solution script. */
+/**
+ * A `block` is a code block from a step's text. It serves as the solution if the step has no solution script.
+ */
 export type ScriptKind = 'verify' | 'background' | 'foreground' | 'solution' | 'block';
 
 export interface Outcome {
@@ -50,11 +55,15 @@ export interface Outcome {
 export class Machine {
   readonly #lab: OpenLab;
   readonly #node: string;
-  /** The lesson's files are stored in the node's data folder, so that they persist when the node is stopped or its image is replaced. */
+  /**
+   * The lesson's files are stored in the node's data folder, so that they persist when the node is stopped or
+   * its image is replaced.
+   */
   readonly #folder: string;
 
   constructor(lab: OpenLab, node: string) {
-    // Lessons cannot run on a hollow node, because their commands would then run directly on the user's machine.
+    // Lessons cannot run on a hollow node, because their commands would then run directly on the user's
+    // machine.
     if (!describeLab(lab.plan).hasContainers)
       throw new Error('the nodes of this lab are hollow, so they cannot run scripts');
     this.#lab = lab;
@@ -87,14 +96,18 @@ export class Machine {
   }
 
   /**
-   * Reports whether the node is ready to run scripts. With `netns`, it is ready once all host files except the program folders are hidden.
+   * Reports whether the node is ready to run scripts. With `netns`, it is ready once all host files except
+   * the program folders are hidden.
    */
   isUsable(): Promise<boolean> {
     const { usesHostPrograms, hasSystemd } = describeLab(this.#lab.plan);
     return this.#test('-e', usesHostPrograms ? ALLOWLIST_MARK : hasSystemd ? SYSTEMD_SOCKET : '/');
   }
 
-  /** Installs the tools on the node and cleans up after the previous lesson. `programs` maps command names to programs on the host. */
+  /**
+   * Installs the tools on the node and cleans up after the previous lesson. `programs` maps command names to
+   * programs on the host.
+   */
   async renew(programs: Readonly<Record<string, string>>, keptAs = ''): Promise<void> {
     const { plan } = this.#lab;
     if (!(await this.isUsable()))
@@ -163,7 +176,10 @@ export class Machine {
   }
 }
 
-/** Returns the kubeconfig and the server URL that a lesson uses. In a lab with the kubeadm layout, the kubeconfig is `admin.conf`. */
+/**
+ * Returns the kubeconfig and the server URL that a lesson uses. In a lab with the kubeadm layout, the
+ * kubeconfig is `admin.conf`.
+ */
 async function lessonAccess({ folder, plan }: Pick<OpenLab, 'folder' | 'plan'>) {
   if (plan.layout === 'kubeadm')
     return { text: readFileSync(join(folder.path, 'pki/admin.conf'), 'utf8'), server: kubeadmServer(plan) };
@@ -172,7 +188,8 @@ async function lessonAccess({ folder, plan }: Pick<OpenLab, 'folder' | 'plan'>) 
 }
 
 /**
- * Rewrites a kubeconfig to use `server` and kubeadm's cluster and context names, which lessons expect. The text is JSON or YAML.
+ * Rewrites a kubeconfig to use `server` and kubeadm's cluster and context names, which lessons expect. The
+ * text is JSON or YAML.
  */
 export function kubeconfigWithin(text: string, labName: string, server: string): string {
   const name = new RegExp(
@@ -198,7 +215,10 @@ export async function ended(child: ChildProcessWithoutNullStreams): Promise<numb
   return code ?? convertProcessSignalToExitCode(signal);
 }
 
-/** Removes escape sequences and control characters from a script's output, so that a terminal or the dashboard can show it safely. */
+/**
+ * Removes escape sequences and control characters from a script's output, so that a terminal or the dashboard
+ * can show it safely.
+ */
 export function printable(text: string): string {
   return stripVTControlCharacters(text).replaceAll(/(?![\n\t])\p{Cc}/gu, '');
 }

@@ -8,7 +8,10 @@ import type { Page } from './core/scenario.ts';
 import { type Help, helpIn, isHelp } from './core/step-text.ts';
 import { isFile, isVisibleIn, type Lesson, readLessonFile, readTextFile, ROOT } from './lesson.ts';
 
-/** Holds copies of the source files that the built-in lessons link to, because an installed package does not include the source tree. */
+/**
+ * Holds copies of the source files that the built-in lessons link to, because an installed package does not
+ * include the source tree.
+ */
 export const PACKED_SOURCES = 'dist/lesson-sources';
 
 const IMAGE_BYTES_MAX = 2 << 20;
@@ -37,8 +40,8 @@ export function readPageText(lesson: Lesson, page: Page): PageText {
   const broken: string[] = [];
   const read = (name: string | undefined) => (name === undefined ? [] : readMarkdown(lesson, name, broken));
   const whole = read(page.text);
-  // Look for a hint or solution inside the step's text only if the step has a verify script. If the hint or solution has its own file, that
-  // file is used instead.
+  // Look for a hint or solution inside the step's text only if the step has a verify script. If the hint or
+  // solution has its own file, that file is used instead.
   const folded = (['hint', 'solution'] as const).filter(
     (help) => page.verify !== undefined && page[help] === undefined,
   );
@@ -66,8 +69,8 @@ function readMarkdown(lesson: Lesson, name: string, broken: string[]): TextNode[
 }
 
 /**
- * Resolves the target of a link or image. A web image becomes a link, because the dashboard loads no remote content. If the target is
- * neither a web URL nor a file, the element becomes plain text.
+ * Resolves the target of a link or image. A web image becomes a link, because the dashboard loads no remote
+ * content. If the target is neither a web URL nor a file, the element becomes plain text.
  */
 function withTarget(
   element: TextElement,
@@ -105,8 +108,8 @@ function imageUrl(path: string): string | undefined {
 }
 
 /**
- * Returns the lines of the file that `fragment` selects: a region name or a line range such as `L10-L20`. A Markdown file is always
- * returned whole.
+ * Returns the lines of the file that `fragment` selects: a region name or a line range such as `L10-L20`. A
+ * Markdown file is always returned whole.
  */
 function linesOf(path: string, fragment: string): string | undefined {
   // Reading fails if the file is binary or too large to show.

@@ -1,4 +1,7 @@
-/** Guides a learner through a lesson and records the progress. All state is in files, because the command line and the tutor share it. */
+/**
+ * Guides a learner through a lesson and records the progress. All state is in files, because the command line
+ * and the tutor share it.
+ */
 import { realClock, UsageError } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import type { TextNode } from '@kubelab/ui-common/lesson';
@@ -21,7 +24,9 @@ import { askCheck, enterPage, firstMachine, type Host, prepareLesson, type Verdi
 /** The wait is limited, because a background script may run forever. */
 const WAITS = { backgroundMs: 30_000, afterFailureMs: 10_000 };
 
-/** A failing check adds the time spent to the progress at this interval, because the learner may never return. */
+/**
+ * A failing check adds the time spent to the progress at this interval, because the learner may never return.
+ */
 const TIME_RECORD_MS = 30_000;
 
 /** A PID that no process can have. It is used to mark a preparation as interrupted. */
@@ -52,8 +57,8 @@ export function isUnderWay(lab: OpenLab, lesson: Lesson): boolean {
 }
 
 /**
- * Returns the current lesson. Throws a usage error if no lesson was started, or if the lesson's preparation is still running or was
- * interrupted.
+ * Returns the current lesson. Throws a usage error if no lesson was started, or if the lesson's preparation
+ * is still running or was interrupted.
  */
 export function requireCurrent(lab: OpenLab): Current {
   const current = currentOf(lab);
@@ -92,7 +97,10 @@ export async function begin(lab: OpenLab, lesson: Lesson, host: Host): Promise<v
   await showPage(lab, lesson, { ...first, lacks: await prepareLesson(lab, lesson, host, keptAs) }, host);
 }
 
-/** Runs the step's check, unless it has already passed. Returns undefined if the page has no check, or the lab cannot run it. */
+/**
+ * Runs the step's check, unless it has already passed. Returns undefined if the page has no check, or the lab
+ * cannot run it.
+ */
 export async function check(lab: OpenLab): Promise<Verdict | undefined> {
   const { lesson, page, place } = requireCurrent(lab);
   const machine = firstMachine(lab);
@@ -100,8 +108,8 @@ export async function check(lab: OpenLab): Promise<Verdict | undefined> {
   if (place.passed.includes(place.pageIndex)) return { isDone: true, found: place.found };
   const verdict = await askCheck(machine, lesson, page);
   const now = currentOf(lab);
-  // Do not record the result if the learner left this step while the check was running. The result could be wrong, because many checks pass
-  // while the cluster is being reset.
+  // Do not record the result if the learner left this step while the check was running. The result could be
+  // wrong, because many checks pass while the cluster is being reset.
   if (now?.state !== 'ready' || now.place.round !== place.round || now.place.pageIndex !== place.pageIndex)
     return verdict;
   if (now.place.passed.includes(place.pageIndex)) return { isDone: true, found: now.place.found };
@@ -113,7 +121,9 @@ export async function check(lab: OpenLab): Promise<Verdict | undefined> {
   return verdict;
 }
 
-/** Returns the page's hint or solution and records that it was used. The result is empty if the page has none. */
+/**
+ * Returns the page's hint or solution and records that it was used. The result is empty if the page has none.
+ */
 export function help(lab: OpenLab, kind: Help): readonly TextNode[] {
   const current = requireCurrent(lab);
   const { lesson, page, place } = current;
@@ -125,8 +135,8 @@ export function help(lab: OpenLab, kind: Help): readonly TextNode[] {
 }
 
 /**
- * Moves to the next page, or from the last page to the next lesson. Returns the verdict if the step's check fails, or 'end' if there is no
- * next lesson.
+ * Moves to the next page, or from the last page to the next lesson. Returns the verdict if the step's check
+ * fails, or 'end' if there is no next lesson.
  */
 export async function next(
   lab: OpenLab,
@@ -177,8 +187,9 @@ async function showPage(lab: OpenLab, lesson: Lesson, place: Place, host: Host):
 }
 
 /**
- * Records that this process is preparing the lesson page, by saving its PID. Disposing the result clears the PID. This is needed because
- * the tutor process keeps running after a failed preparation, which would otherwise appear to be still in progress.
+ * Records that this process is preparing the lesson page, by saving its PID. Disposing the result clears the
+ * PID. This is needed because the tutor process keeps running after a failed preparation, which would
+ * otherwise appear to be still in progress.
  */
 function markPreparing({ folder }: OpenLab, place: Place): Disposable {
   writePlace(folder, { ...place, preparingPid: process.pid });

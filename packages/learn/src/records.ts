@@ -1,6 +1,7 @@
 /**
- * The files that the CLI and the tutor process share. They store the learner's progress, the trusted lessons, and the position in the
- * current lesson. Each update reads and writes its file synchronously, so that neither process overwrites the file with stale data.
+ * The files that the CLI and the tutor process share. They store the learner's progress, the trusted lessons,
+ * and the position in the current lesson. Each update reads and writes its file synchronously, so that
+ * neither process overwrites the file with stale data.
  */
 import { mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
@@ -31,7 +32,9 @@ export interface Place {
   readonly helps: readonly string[];
 }
 
-/** Returns the path of the progress file. It is outside the lab's folder, so that it survives `kubelab down`. */
+/**
+ * Returns the path of the progress file. It is outside the lab's folder, so that it survives `kubelab down`.
+ */
 export function progressFile(): string {
   return join(labHome(), 'lesson-progress.json');
 }
@@ -47,7 +50,10 @@ export function changeProgress(change: (progress: Progress) => Progress): void {
   writeJson(progressFile(), change(readProgress()));
 }
 
-/** Maps the real path of each third-party lesson's folder to the drivers with which the user has agreed to run it. */
+/**
+ * Maps the real path of each third-party lesson's folder to the drivers with which the user has agreed to run
+ * it.
+ */
 export function readTrusted(): Readonly<Record<string, readonly string[]>> {
   const { folders } = (readJson(trustFile(), 1) ?? { folders: {} }) as { readonly folders?: unknown };
   if (typeof folders !== 'object' || folders === null || !Object.values(folders).every(Array.isArray))

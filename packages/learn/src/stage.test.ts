@@ -10,8 +10,8 @@ async function failures(
   background: Promise<string[]>,
   foreground: Promise<string[]>,
 ): Promise<string[]> {
-  // Keep the event loop alive with a timer. In a real lesson the script's process keeps it alive, but this test replaces the scripts with
-  // plain promises.
+  // Keep the event loop alive with a timer. In a real lesson the script's process keeps it alive, but this
+  // test replaces the scripts with plain promises.
   const alive = setInterval(() => undefined, 1000);
   t.after(() => clearInterval(alive));
   const all: string[] = [];

@@ -1,5 +1,6 @@
 /**
- * Prepares a lab for a lesson and for each of its pages, and runs the pages' checks. Both the lesson player and `--verify` use this code.
+ * Prepares a lab for a lesson and for each of its pages, and runs the pages' checks. Both the lesson player
+ * and `--verify` use this code.
  */
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -56,8 +57,8 @@ export function firstMachine(lab: OpenLab): Machine | undefined {
 }
 
 /**
- * Resets the cluster and the nodes, and copies the lesson's files. Returns the requirements that the lab does not
- * meet. With `keptAs`, the learner's files are kept in a folder of that name.
+ * Resets the cluster and the nodes, and copies the lesson's files. Returns the requirements that the lab does
+ * not meet. With `keptAs`, the learner's files are kept in a folder of that name.
  */
 export async function prepareLesson(
   lab: OpenLab,
@@ -129,9 +130,9 @@ export function enterPage(
 }
 
 /**
- * Reports whether a background script is known to exit eventually, so that the caller can safely keep waiting for it on a slow machine.
- * This is true for the scripts of built-in lessons, and for a script that ends with `kubectl wait` or `kubectl rollout status`. Other
- * scripts may run forever on purpose.
+ * Reports whether a background script is known to exit eventually, so that the caller can safely keep waiting
+ * for it on a slow machine. This is true for the scripts of built-in lessons, and for a script that ends with
+ * `kubectl wait` or `kubectl rollout status`. Other scripts may run forever on purpose.
  */
 export function endsByItself(lesson: Lesson, script: string): boolean {
   const commands = readLessonFile(lesson, script)
@@ -145,8 +146,8 @@ export function endsByItself(lesson: Lesson, script: string): boolean {
 }
 
 /**
- * Yields the failures of the background and foreground scripts in the order that they exit. If waiting for a script times out, the script
- * is left running.
+ * Yields the failures of the background and foreground scripts in the order that they exit. If waiting for a
+ * script times out, the script is left running.
  */
 export async function* failuresOf(
   background: Promise<string[]>,
@@ -160,14 +161,15 @@ export async function* failuresOf(
   yield* failures;
   if (!isBackgroundFirst) yield* await Promise.race([background, after(backgroundMs, [])]);
   else if (failures.length === 0) yield* await foreground;
-  // The background script failed. Foreground scripts often wait for a file that the background script creates when it finishes, so use
-  // a timeout to avoid waiting forever.
+  // The background script failed. Foreground scripts often wait for a file that the background script creates
+  // when it finishes, so use a timeout to avoid waiting forever.
   else yield* await Promise.race([foreground, after(afterFailureMs, [givenUp])]);
 }
 
 /**
- * Runs a step's check. It has to pass twice, so that a state that lasts only a moment does not count. That does not apply to a step
- * without a solution script, because checks that were written for Killercoda may clean up when they pass.
+ * Runs a step's check. It has to pass twice, so that a state that lasts only a moment does not count. That
+ * does not apply to a step without a solution script, because checks that were written for Killercoda may
+ * clean up when they pass.
  */
 export async function askCheck(machine: Machine, lesson: Lesson, page: Page): Promise<Verdict> {
   const script = readLessonFile(lesson, must(page.verify, 'the step has a check')).replace(

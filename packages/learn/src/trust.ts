@@ -9,8 +9,8 @@ import { readTrusted } from './records.ts';
 const FILE_BYTES_MAX = 1 << 20;
 
 /**
- * Reports whether the lesson still needs the user's consent. Consent applies to one resolved path and one driver, because what a lesson can
- * do depends on the driver.
+ * Reports whether the lesson still needs the user's consent. Consent applies to one resolved path and one
+ * driver, because what a lesson can do depends on the driver.
  */
 export function needsConsent(lesson: Lesson, driver: Driver): boolean {
   return !isBuiltIn(lesson) && readTrusted()[lesson.folder]?.includes(driver) !== true;
@@ -24,8 +24,8 @@ export function noticeFor(lessons: readonly Lesson[], driver: Driver): string {
 }
 
 /**
- * Yields the name and text of the lesson's files. These are the files that `index.json` references, all other manifests and scripts in the
- * folder, and the assets.
+ * Yields the name and text of the lesson's files. These are the files that `index.json` references, all other
+ * manifests and scripts in the folder, and the assets.
  */
 function* textsOf(lesson: Lesson): Generator<readonly [string, string]> {
   const { folder, pages } = lesson;

@@ -1,5 +1,6 @@
 /**
- * Verifies a lesson's checks. Each check must fail initially, still fail after each wrong solution, and pass after each correct one.
+ * Verifies a lesson's checks. Each check must fail initially, still fail after each wrong solution, and pass
+ * after each correct one.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { must } from '@kubelab/component-base';
@@ -14,9 +15,14 @@ import { askCheck, enterPage, failureOf, firstMachine, type Host, prepareLesson 
 
 const WAITS = { backgroundMs: 120_000, afterFailureMs: 30_000 };
 const SCRIPT_SECONDS = 180;
-/** The time limit for a code block. Some commands, such as `kubectl get -w`, run until they are interrupted. */
+/**
+ * The time limit for a code block. Some commands, such as `kubectl get -w`, run until they are interrupted.
+ */
 const BLOCK_SECONDS = 60;
-/** The interval doubles after each failed check, because a check runs kubectl several times and so takes CPU from the lab. */
+/**
+ * The interval doubles after each failed check, because a check runs kubectl several times and so takes CPU
+ * from the lab.
+ */
 const POLL_MS = { min: 500, max: 2000 };
 
 export interface Finding {
@@ -25,7 +31,10 @@ export interface Finding {
   readonly text: string;
 }
 
-/** Runs the lesson as a learner would, without recording progress. It stops at a step that fails, because later steps depend on it. */
+/**
+ * Runs the lesson as a learner would, without recording progress. It stops at a step that fails, because
+ * later steps depend on it.
+ */
 export async function* verifyLesson(
   lab: OpenLab,
   lesson: Lesson,
@@ -40,8 +49,8 @@ export async function* verifyLesson(
     yield page;
     for (const url of readPageText(lesson, page).broken)
       yield { verdict: 'FAILED', text: `the link to ${url} is broken` };
-    // Report a failure of the page's scripts as a note, not as an error. Third-party scripts often end with a command that may fail
-    // harmlessly.
+    // Report a failure of the page's scripts as a note, not as an error. Third-party scripts often end with a
+    // command that may fail harmlessly.
     for await (const text of enterPage(lab, lesson, page, WAITS)) yield { verdict: 'note', text };
     if (!(yield* verifyPage(machine, lesson, page, waitMs))) return;
   }
@@ -57,7 +66,9 @@ async function* verifyPage(
   const run = (script: string) => machine.runScript('solution', script, SCRIPT_SECONDS);
   const attempts = (name: string | undefined) =>
     name === undefined || verify === undefined ? [] : attemptsIn(readLessonFile(lesson, name));
-  /** Repeats the check until it passes, or fails with the advice. Without `advice`, it is expected to pass. */
+  /**
+   * Repeats the check until it passes, or fails with the advice. Without `advice`, it is expected to pass.
+   */
   const expect = async (when: string, advice?: string): Promise<Finding> => {
     const untilMs = performance.now() + waitMs;
     for (let pollMs = POLL_MS.min; ; pollMs = Math.min(2 * pollMs, POLL_MS.max)) {

@@ -46,7 +46,10 @@ export function lessonView(lab: OpenLab): LessonView {
   };
 }
 
-/** On a lesson's last page, returns the consent prompt for the next lesson, if the user has not agreed to run it yet. */
+/**
+ * On a lesson's last page, returns the consent prompt for the next lesson, if the user has not agreed to run
+ * it yet.
+ */
 function consentFor({ lesson, page }: Current, { plan }: OpenLab): CurrentLesson['consent'] {
   const folder = page.kind === 'finish' ? followingFolder(lesson) : undefined;
   const following = folder === undefined ? undefined : readLesson(folder);

@@ -1,4 +1,7 @@
-/** Supplies the programs for the pods of `coredns` and `kube-proxy`: a launcher script for each, and the node's files that it needs. */
+/**
+ * Supplies the programs for the pods of `coredns` and `kube-proxy`: a launcher script for each, and the
+ * node's files that it needs.
+ */
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { splitList } from '@kubelab/component-base/ip';
@@ -9,7 +12,10 @@ import { imageMountsFile, type NodeAddresses } from './children.ts';
 import { writeFiles } from './files.ts';
 import type { NodeFlags } from './flags.ts';
 
-/** The node's programs and libraries. `/usr` is not mounted as a whole, because kube-proxy's launcher is in `/usr/local/bin`. */
+/**
+ * The node's programs and libraries. `/usr` is not mounted as a whole, because kube-proxy's launcher is in
+ * `/usr/local/bin`.
+ */
 const SYSTEM_PATHS = [
   ...['bin', 'sbin', 'lib', 'lib64'].flatMap((name) => [`/${name}`, `/usr/${name}`]),
   // In the base image that is built without a network, `/bin/sh` links to this file.
@@ -25,7 +31,8 @@ const SYSTEM_PATHS = [
 
 export async function writeAddonPrograms(flags: NodeFlags, { nodeIp }: NodeAddresses): Promise<void> {
   const { PATH, NODE_COMPILE_CACHE, MALLOC_ARENA_MAX, MALLOC_MMAP_THRESHOLD_ } = process.env;
-  // These settings have no field in kubeadm's ConfigMap. The node enforces NetworkPolicies, so that they outlast a broken kube-proxy.
+  // These settings have no field in kubeadm's ConfigMap. The node enforces NetworkPolicies, so that they
+  // outlast a broken kube-proxy.
   const variables = {
     PATH,
     NODE_COMPILE_CACHE,
@@ -50,7 +57,8 @@ export async function writeAddonPrograms(flags: NodeFlags, { nodeIp }: NodeAddre
     const shared = [...SYSTEM_PATHS.filter(existsSync), programFolder(args.at(-1) ?? ''), command];
     mounts[image] = { ...Object.fromEntries(shared.map((each) => [each, each])), [path]: launcher };
   }
-  // A node with systemd is a container, so its programs come from kubelab's image. Other nodes may be using the host's.
+  // A node with systemd is a container, so its programs come from kubelab's image. Other nodes may be using
+  // the host's.
   const namespace = flags.init === 'systemd' ? undefined : 'kube-system';
   await writeFiles('/', { [imageMountsFile(flags)]: JSON.stringify({ namespace, mounts }) });
 }

@@ -14,7 +14,10 @@ export interface ChildCommand {
   readonly env?: Readonly<Record<string, string>> | undefined;
 }
 
-/** Returns the path of the file where the kubelet writes the pod CIDR. The process that starts the container engine reads it from there. */
+/**
+ * Returns the path of the file where the kubelet writes the pod CIDR. The process that starts the container
+ * engine reads it from there.
+ */
 export function podCidrFile(flags: NodeFlags): string {
   return `${flags['data-dir']}/pod-cidr`;
 }
@@ -24,7 +27,10 @@ export function imageMountsFile(flags: NodeFlags): string {
   return `${flags['data-dir']}/addons/mounts.json`;
 }
 
-/** Returns the address at which the node forwards the queries of DNS pods, or undefined if the node runs cluster DNS itself. */
+/**
+ * Returns the address at which the node forwards the queries of DNS pods, or undefined if the node runs
+ * cluster DNS itself.
+ */
 function dnsForwarder(flags: NodeFlags, nodeIp: string): string | undefined {
   return flags['addon-pods'].includes('coredns') ? splitList(nodeIp)[0] : undefined;
 }
@@ -104,8 +110,9 @@ export function kubeletSettings(
     words['pod-manifest-path'] = `${flags['data-dir']}${MANIFESTS}`;
     words['pod-logs-dir'] = `${flags['data-dir']}/log/pods`;
   } else {
-    // Disable eviction and image garbage collection on disk pressure, because the disk belongs to the host. Without the memory cgroup
-    // controller, disable memory eviction too, because the node's usage cannot be distinguished from the host's.
+    // Disable eviction and image garbage collection on disk pressure, because the disk belongs to the host.
+    // Without the memory cgroup controller, disable memory eviction too, because the node's usage cannot be
+    // distinguished from the host's.
     words['eviction-hard'] = `memory.available<${missingControllers.includes('memory') ? '0' : '100Mi'}`;
     words['eviction-pressure-transition-period'] = '30s';
     words['image-gc-high-threshold'] = 100;
@@ -131,7 +138,10 @@ export function kubeletSettings(
   return words;
 }
 
-/** Returns the command that runs kube-proxy, DNS and the ingress in one process. Each gets the same flags as when it runs separately. */
+/**
+ * Returns the command that runs kube-proxy, DNS and the ingress in one process. Each gets the same flags as
+ * when it runs separately.
+ */
 export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddresses): ChildCommand {
   const config = flags['config-dir'];
   const helperWords = (name: string, own: FlagValues) =>
@@ -180,8 +190,8 @@ export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
 }
 
 /**
- * Returns the command that starts the node's dockerd. Its default bridge uses the pod CIDR. The kubelet and kube-proxy, not dockerd, manage
- * firewall rules, routes and masquerading.
+ * Returns the command that starts the node's dockerd. Its default bridge uses the pod CIDR. The kubelet and
+ * kube-proxy, not dockerd, manage firewall rules, routes and masquerading.
  */
 export function dockerdCommand(
   flags: NodeFlags,
@@ -215,7 +225,10 @@ export function dockerdCommand(
   return { name: 'dockerd', program: 'dockerd', args: flagList(words), env };
 }
 
-/** A placeholder IPv4 subnet for Docker's bridge in an IPv6 cluster. The bridge requires one even though it is not used. */
+/**
+ * A placeholder IPv4 subnet for Docker's bridge in an IPv6 cluster. The bridge requires one even though it is
+ * not used.
+ */
 const UNUSED_IPV4 = '169.254.77.0/24';
 
 /** Configures the engine's bridge with the pod CIDR, which is a comma-separated pair for dual-stack. */

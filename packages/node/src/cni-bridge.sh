@@ -1,13 +1,15 @@
 #!/bin/sh
-# The CNI plugin of a kubelab node. It connects pods to the node's bridge and gives them addresses from the pod CIDRs. It needs only `ip`
-# and `nsenter`. Allocated addresses are recorded in /run, which disappears with the node and its pods.
-# The script runs twice for every pod, and most of its cost comes from starting programs and subshells. It therefore uses shell builtins,
-# its functions set variables instead of printing, and it runs `ip` once on each side of the pod's veth pair.
+# The CNI plugin of a kubelab node. It connects pods to the node's bridge and gives them addresses from the
+# pod CIDRs. It needs only `ip` and `nsenter`. Allocated addresses are recorded in /run, which disappears with
+# the node and its pods. The script runs twice for every pod, and most of its cost comes from starting
+# programs and subshells. It therefore uses shell builtins, its functions set variables instead of printing,
+# and it runs `ip` once on each side of the pod's veth pair.
 # shellcheck disable=SC2154 # "field" sets variables by name
 config=
 while read -r line || [ -n "$line" ]; do config=$config$line; done
 
-# field NAME: sets the variable NAME to the value of that field in the CNI configuration, or to an empty string if the field is missing.
+# field NAME: sets the variable NAME to the value of that field in the CNI configuration, or to an empty
+# string if the field is missing.
 field() {
   value=
   case $config in *\"$1\"*)
@@ -85,7 +87,8 @@ END
       "$ip" link set "$bridge" up || fail "cannot create the bridge"
     fi
     [ -d "$state/pods" ] || mkdir -p "$state/taken" "$state/pods"
-    # Start searching after the last allocated address, because an address that was just released may still be cached somewhere.
+    # Start searching after the last allocated address, because an address that was just released may still be
+    # cached somewhere.
     { read -r last <"$state/last"; } 2>/dev/null || last=1
     tries=0
     own=
@@ -112,7 +115,8 @@ link set $CNI_IFNAME up"
     ips=
     routes=
     # assign VERSION ADDRESS GATEWAY EVERYWHERE [OPTION]
-    # Only the gateway is on the pod's link. The node routes all other packets, so its rules apply without br_netfilter.
+    # Only the gateway is on the pod's link. The node routes all other packets, so its rules apply without
+    # br_netfilter.
     assign() {
       steps="$steps
 address add $2 dev $CNI_IFNAME noprefixroute $5

@@ -10,7 +10,9 @@ const skip =
   spawnSync('unshare', [...ALONE, 'ip', 'link', 'add', 'type', 'bridge']).status !== 0 &&
   'needs root and `ip`';
 
-/** Runs a script in temporary namespaces. In it, `add POD` and `del POD` call the plugin as containerd does. */
+/**
+ * Runs a script in temporary namespaces. In it, `add POD` and `del POD` call the plugin as containerd does.
+ */
 function onNode(podCidr: string, script: string): string {
   const { plugins, ...network } = networkConfig(podCidr);
   const prelude = `

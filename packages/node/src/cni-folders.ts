@@ -16,7 +16,10 @@ export interface CniFolders {
 export const BRIDGE_PLUGIN = fileURLToPath(new URL('cni-bridge.sh', import.meta.url));
 
 export const STANDARD_CNI: CniFolders = { programs: '/opt/cni/bin', config: '/etc/cni/net.d' };
-/** The CNI reference plugins. Flannel and other network plugins call them, but expect them to be installed already. */
+/**
+ * The CNI reference plugins. Flannel and other network plugins call them, but expect them to be installed
+ * already.
+ */
 const REFERENCE_PLUGINS = ['bandwidth', 'bridge', 'host-local', 'loopback', 'portmap', 'ptp'];
 /** Where a `netns` node sees the host's `/opt/cni/bin`. */
 const HOST_PLUGINS = '/run/kubelab/host-cni';
@@ -63,8 +66,9 @@ export async function mountCniFolders(dataDir: string, log?: Logger): Promise<Cn
 const SANDBOX_STATE = /^results\/|^networks\/[^/]+\/(?!last_reserved_ip)/;
 
 /**
- * Deletes the CNI state of the sandboxes of the node's last boot, whose network namespaces no longer exist. These
- * files are not synced, and one that a power failure has left empty makes every removal of its sandbox fail.
+ * Deletes the CNI state of the sandboxes of the node's last boot, whose network namespaces no longer exist.
+ * These files are not synced, and one that a power failure has left empty makes every removal of its sandbox
+ * fail.
  */
 export async function forgetSandboxes(folder: string): Promise<void> {
   const entries = await readdir(folder, { recursive: true, withFileTypes: true }).catch(ifMissing);
@@ -78,7 +82,8 @@ export async function forgetSandboxes(folder: string): Promise<void> {
 export async function addReferencePlugins(folder: string, sources = PACKAGE_FOLDERS): Promise<void> {
   await mkdir(folder, { recursive: true });
   for (const name of REFERENCE_PLUGINS) {
-    // containerd cannot start pods without a loopback plugin. If none is installed, kubelab's bridge plugin is used in its place.
+    // containerd cannot start pods without a loopback plugin. If none is installed, kubelab's bridge plugin
+    // is used in its place.
     const fallback = name === 'loopback' ? BRIDGE_PLUGIN : undefined;
     const source = sources.map((each) => join(each, name)).find(existsSync) ?? fallback;
     const target = join(folder, name);
@@ -90,7 +95,10 @@ export async function addReferencePlugins(folder: string, sources = PACKAGE_FOLD
   }
 }
 
-/** Reports whether the target is missing, or is the start of a copy that a kill or a power failure has cut short. */
+/**
+ * Reports whether the target is missing, or is the start of a copy that a kill or a power failure has cut
+ * short.
+ */
 async function needsCopy(source: string, target: string): Promise<boolean> {
   const found = await stat(target).catch(ifMissing);
   if (found === undefined) return true;

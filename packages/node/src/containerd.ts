@@ -34,8 +34,9 @@ export interface NodeSupport {
 }
 
 /**
- * Chooses containerd's snapshotter by testing whether overlayfs works in the node's data folder. It does not work if that folder is itself
- * on overlayfs. containerd then uses the `native` snapshotter, which copies images.
+ * Chooses containerd's snapshotter by testing whether overlayfs works in the node's data folder. It does not
+ * work if that folder is itself on overlayfs. containerd then uses the `native` snapshotter, which copies
+ * images.
  */
 export async function chooseSnapshotter(data: string): Promise<Snapshotter> {
   const script = `cd "$0" && mkdir -p lower upper work merged &&
@@ -84,8 +85,8 @@ export async function configureContainerd(
     await mkdir(join(hosts, host), { recursive: true });
     await writeFile(join(hosts, host, 'hosts.toml'), text);
   }
-  // containerd looks for `hosts.toml` files in these folders, in order. Leave out the generated folder if it is empty, because some
-  // containerd versions accept only one folder.
+  // containerd looks for `hosts.toml` files in these folders, in order. Leave out the generated folder if it
+  // is empty, because some containerd versions accept only one folder.
   const { hostsDir = hosts } = settings;
   const folders = new Set(registryHosts(settings).size === 0 ? [hostsDir] : [hostsDir, hosts]);
   const wrapper = runcWrapper(cgroups);
@@ -125,8 +126,8 @@ export async function bridgeFiles(cni: CniFolders, podCidr: string, present = ''
 }
 
 /**
- * Returns the CNI network configuration. The plugin uses the same host number for a pod's IPv4 and IPv6 addresses. The IPv6 address is
- * `prefix6` followed by that number.
+ * Returns the CNI network configuration. The plugin uses the same host number for a pod's IPv4 and IPv6
+ * addresses. The IPv6 address is `prefix6` followed by that number.
  */
 export function networkConfig(podCidr: string) {
   const six = parseNetwork(ofFamily(podCidr, 'IPv6') ?? '');
@@ -147,8 +148,8 @@ function prefixOf({ first }: IpNetwork): string {
 }
 
 /**
- * Returns the `hosts.toml` content for each registry with custom settings. CIDRs in Docker's list of insecure registries are skipped,
- * because containerd only matches registries by name. Pure.
+ * Returns the `hosts.toml` content for each registry with custom settings. CIDRs in Docker's list of insecure
+ * registries are skipped, because containerd only matches registries by name. Pure.
  */
 export function registryHosts(settings: EngineSettings): Map<string, string> {
   const { registryMirrors = [], insecureRegistries = [], hostMirrors = {}, unverified = [] } = settings;
@@ -156,7 +157,8 @@ export function registryHosts(settings: EngineSettings): Map<string, string> {
     `[host.${quoted(url)}]\n  capabilities = ["pull", "resolve"]\n  skip_verify = ${skipsVerify}\n`;
   const mirror = (url: string) =>
     entry(url, [...insecureRegistries, ...unverified].includes(URL.parse(url)?.host ?? ''));
-  // The path of a containerd endpoint is the root of the registry API. To the path of a Docker mirror, `/v2` is appended.
+  // The path of a containerd endpoint is the root of the registry API. To the path of a Docker mirror, `/v2`
+  // is appended.
   const endpoint = (url: string) =>
     mirror(url) + ((URL.parse(url)?.pathname ?? '/') === '/' ? '' : '  override_path = true\n');
   const files = new Map<string, string>();
@@ -181,8 +183,8 @@ export function registryHosts(settings: EngineSettings): Map<string, string> {
 }
 
 /**
- * Reports whether a negative OOM score can be set, by briefly setting one on the current process. Guaranteed pods need a negative score,
- * and setting it requires CAP_SYS_RESOURCE on the host.
+ * Reports whether a negative OOM score can be set, by briefly setting one on the current process. Guaranteed
+ * pods need a negative score, and setting it requires CAP_SYS_RESOURCE on the host.
  */
 export async function canLowerOomScore(): Promise<boolean> {
   const file = '/proc/self/oom_score_adj';
@@ -197,7 +199,10 @@ export async function canLowerOomScore(): Promise<boolean> {
   }
 }
 
-/** Returns the text of containerd's configuration file. `hosts` is the folder that contains the registry settings. Pure. */
+/**
+ * Returns the text of containerd's configuration file. `hosts` is the folder that contains the registry
+ * settings. Pure.
+ */
 export function containerdConfig(
   folder: string,
   hosts: string,
@@ -209,7 +214,8 @@ export function containerdConfig(
   }: { readonly snapshotter?: Snapshotter | undefined; readonly runc?: string | undefined } = {},
 ): string {
   const cri = 'plugins."io.containerd.grpc.v1.cri"';
-  // The nodes of kind also have `test-handler`, a second name for runc with which a RuntimeClass can be tried out.
+  // The nodes of kind also have `test-handler`, a second name for runc with which a RuntimeClass can be tried
+  // out.
   const handlers = ['runc', 'test-handler'].map(
     (name) => `    [${cri}.containerd.runtimes.${name}]
       runtime_type = "io.containerd.runc.v2"

@@ -10,12 +10,15 @@ import { canLowerOomScore, chooseSnapshotter, quoted } from './containerd.ts';
 import { writeFiles } from './files.ts';
 import type { NodeFlags } from './flags.ts';
 
-/** The kubelet's temporary registry, from which CRI-O pulls the pause image and all other images that are loaded from archives. */
+/**
+ * The kubelet's temporary registry, from which CRI-O pulls the pause image and all other images that are
+ * loaded from archives.
+ */
 const KUBELET_REGISTRY = `${ARCHIVE_REGISTRY.host}:${ARCHIVE_REGISTRY.port}`;
 
 /**
- * A shell snippet that replaces a negative OOM score with 0. Without CAP_SYS_RESOURCE, runc fails to start a container with a negative
- * score. containerd has an option to prevent such scores, but CRI-O does not.
+ * A shell snippet that replaces a negative OOM score with 0. Without CAP_SYS_RESOURCE, runc fails to start a
+ * container with a negative score. containerd has an option to prevent such scores, but CRI-O does not.
  */
 const WITHOUT_LOW_SCORES = `for word; do
   [ "$last" != --bundle ] || sed -i 's/^\\(\\s*"oomScoreAdj": *\\)-[0-9]*/\\10/' "$word/config.json"
@@ -23,7 +26,10 @@ const WITHOUT_LOW_SCORES = `for word; do
 done
 `;
 
-/** Writes CRI-O's configuration. The machine's configuration in `/etc/crio` is not read, because it may expect systemd. */
+/**
+ * Writes CRI-O's configuration. The machine's configuration in `/etc/crio` is not read, because it may expect
+ * systemd.
+ */
 export async function prepareCrio(
   flags: NodeFlags,
   cni: CniFolders,
@@ -94,8 +100,9 @@ enable_nri = false
 }
 
 /**
- * Returns the registry settings in containers-registries.conf format. CIDRs among the insecure registries are left out, because the format
- * does not support them. `plain` lists the registries that do not use TLS. The function has no side effects.
+ * Returns the registry settings in containers-registries.conf format. CIDRs among the insecure registries are
+ * left out, because the format does not support them. `plain` lists the registries that do not use TLS. The
+ * function has no side effects.
  */
 export function registriesConfig(settings: EngineSettings, plain: readonly string[]): string {
   const { registryMirrors = [], insecureRegistries = [] } = settings;

@@ -7,7 +7,10 @@ export type Files = Readonly<Record<string, string>>;
 
 const PRIVATE = /\.(pem|key)$|^\/run\/.*\.env$|kubelet\.conf$/;
 
-/** Writes the files below `root`. Scripts are made executable, and keys and kubelab's environment files are readable only by root. */
+/**
+ * Writes the files below `root`. Scripts are made executable, and keys and kubelab's environment files are
+ * readable only by root.
+ */
 export async function writeFiles(root: string, files: Files): Promise<void> {
   for (const [path, text] of Object.entries(files)) {
     const mode = PRIVATE.test(path) ? 0o600 : text.startsWith('#!') ? 0o755 : 0o644;

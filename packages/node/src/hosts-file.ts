@@ -4,7 +4,10 @@ import { HOST_NAMES, hostAddress, isInImage } from '@kubelab/component-base/host
 
 const HOSTS = '/etc/hosts';
 
-/** Adds the host's names to the node's /etc/hosts, which the ingress controller and `hostNetwork` pods use too. */
+/**
+ * Adds the host's names to the node's /etc/hosts, which the ingress controller and `hostNetwork` pods use
+ * too.
+ */
 export async function addHostNames(): Promise<void> {
   const address = await hostAddress();
   if (address === undefined) return;
@@ -13,8 +16,9 @@ export async function addHostNames(): Promise<void> {
   const text = (await readFile(HOSTS, 'utf8').catch(ifMissing)) ?? '';
   if (text.includes(line)) return;
 
-  // A container's engine rewrites the file at each start. A `netns` node starts with the line, unless the user
-  // has removed it, or edited the file before kubelab added it. There it must precede the host's own entries.
+  // A container's engine rewrites the file at each start. A `netns` node starts with the line, unless the
+  // user has removed it, or edited the file before kubelab added it. There it must precede the host's own
+  // entries.
   if (isInImage()) await writeFile(HOSTS, `\n${line}`, { flag: 'a' });
   else await writeFile(HOSTS, line + text);
 }

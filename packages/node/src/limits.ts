@@ -7,7 +7,8 @@ const CGROUPS = '/sys/fs/cgroup';
 const CPU_PERIOD_US = 100_000;
 
 /**
- * Returns the cgroup files and values that limit a node's resources. `capacity` is the declared size: `cpu=4,memory=4Gi,pods=110`. Pure.
+ * Returns the cgroup files and values that limit a node's resources. `capacity` is the declared size:
+ * `cpu=4,memory=4Gi,pods=110`. Pure.
  */
 export function limitFiles(capacity: string, isUnified: boolean): [file: string, value: string][] {
   const declared = new Map(capacity.split(',').map((part) => part.split('=') as [string, string]));
@@ -25,8 +26,8 @@ export function limitFiles(capacity: string, isUnified: boolean): [file: string,
 }
 
 /**
- * Applies the node's declared capacity as limits on its cgroup. This is for nodes that run directly on this machine; for a node in a
- * container, the engine sets the limits.
+ * Applies the node's declared capacity as limits on its cgroup. This is for nodes that run directly on this
+ * machine; for a node in a container, the engine sets the limits.
  */
 export async function enforceLimits(
   cgroup: string,

@@ -30,8 +30,9 @@ import { stopRedirects } from './redirects.ts';
 const CIDR_POLL_MS = 50;
 
 /**
- * Starts a node's processes and keeps them running. The kubelet starts first, because it registers the Node and learns the pod CIDR. The
- * container engine then starts with that CIDR. kube-proxy, DNS and the ingress start together with the kubelet.
+ * Starts a node's processes and keeps them running. The kubelet starts first, because it registers the Node
+ * and learns the pod CIDR. The container engine then starts with that CIDR. kube-proxy, DNS and the ingress
+ * start together with the kubelet.
  */
 export const node: ComponentOptions<typeof nodeFlags> = {
   name: 'node',
@@ -59,7 +60,8 @@ export const node: ComponentOptions<typeof nodeFlags> = {
     // The lookup is slow when the machine is offline, so the node does not wait for it.
     const nameHost = () =>
       addHostNames().catch((err: unknown) => log.warn("could not add the host's names", { err }));
-    // systemd runs the kubelet and the container runtime. This process runs as another unit, and handles everything else.
+    // systemd runs the kubelet and the container runtime. This process runs as another unit, and handles
+    // everything else.
     if (flags.init === 'systemd' && !flags['prepare-only']) {
       await chooseIptables();
       void nameHost();
@@ -93,7 +95,8 @@ export const node: ComponentOptions<typeof nodeFlags> = {
       return stop();
     }
     void nameHost();
-    // 2. Start the process that serves Services, DNS and Ingresses, and the kubelet, which registers the Node.
+    // 2. Start the process that serves Services, DNS and Ingresses, and the kubelet, which registers the
+    //    Node.
     // On the first start, the kubelet also provides the pod CIDR.
     // The kubelet imports images with ctr, which does not read containerd's configuration.
     keep({
@@ -113,7 +116,9 @@ export const node: ComponentOptions<typeof nodeFlags> = {
   },
 };
 
-/** On SIGHUP, restarts kubelab's processes but not the runtime, and then writes the pid file again as a reply. */
+/**
+ * On SIGHUP, restarts kubelab's processes but not the runtime, and then writes the pid file again as a reply.
+ */
 async function restartOnHangup(manager: ProcessManager, log: Logger): Promise<void> {
   const writePid = () => writeFile(NODE_PID_FILE, `${process.pid}\n`);
   process.on('SIGHUP', () => {
@@ -125,8 +130,8 @@ async function restartOnHangup(manager: ProcessManager, log: Logger): Promise<vo
 }
 
 /**
- * Returns the node's addresses. `listenIps` also includes the node's addresses on other container networks, because the engine may forward
- * published ports to any of them.
+ * Returns the node's addresses. `listenIps` also includes the node's addresses on other container networks,
+ * because the engine may forward published ports to any of them.
  */
 function findAddresses(clusterCidr: string): ReturnType<typeof ownNodeAddresses> {
   const { own, otherAddresses } = ownInterfaces();
@@ -135,7 +140,10 @@ function findAddresses(clusterCidr: string): ReturnType<typeof ownNodeAddresses>
   return { ...found, listenIps: [found.listenIps ?? found.nodeIp, ...otherAddresses].join(',') };
 }
 
-/** Forwards the registry's port, so that the node can pull an image that was pushed to `localhost:5000` on the host. */
+/**
+ * Forwards the registry's port, so that the node can pull an image that was pushed to `localhost:5000` on the
+ * host.
+ */
 async function forwardRegistry(forward: string, log: Logger): Promise<() => Promise<void>> {
   const { Balancer, parseAddress } = await import('@kubelab/lb');
   const [names = '', target = ''] = forward.split('=');

@@ -1,6 +1,6 @@
 /**
- * Brings the files that earlier releases left on a node into today's form. The steps run on the node at each start,
- * because a Compose lab has no `lab.json` that could count them. Each can be interrupted and repeated.
+ * Brings the files that earlier releases left on a node into today's form. The steps run on the node at each
+ * start, because a Compose lab has no `lab.json` that could count them. Each can be interrupted and repeated.
  */
 import { lstat, mkdir, readdir, readFile, readlink, rename, rmdir } from 'node:fs/promises';
 import { join } from 'node:path';

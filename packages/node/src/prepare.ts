@@ -23,7 +23,10 @@ import { createStandardFolders } from './standard-folders.ts';
 
 const run = promisify(execFile);
 
-/** Kernel settings of the node's own network namespace. A missing file means that the kernel lacks the feature. */
+/**
+ * Kernel settings of the node's own network namespace. A missing file means that the kernel lacks the
+ * feature.
+ */
 const SYSCTLS = [
   ['net/ipv4/ip_forward', '1'],
   ['net/bridge/bridge-nf-call-iptables', '1'],
@@ -43,7 +46,10 @@ const STALE_FILES = [
   LEGACY_TOOLS,
 ];
 
-/** Prepares a node's environment for its engine. Every step is idempotent. Returns what the node's cgroups support. */
+/**
+ * Prepares a node's environment for its engine. Every step is idempotent. Returns what the node's cgroups
+ * support.
+ */
 export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCgroups> {
   await mkdir(MANIFESTS, { recursive: true });
   await copyAdminKubeconfig().catch((error: unknown) => {
@@ -63,7 +69,8 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
   });
   await storeDesktopDisks(join(flags['data-dir'], STORED_FOLDERS[DESKTOP_DISKS]));
   for (const [source, target] of await createStandardFolders(flags['data-dir'], flags.name)) {
-    // On `netns`, this may be the host's link to a disk that the node does not have. Only the node's copy is removed.
+    // On `netns`, this may be the host's link to a disk that the node does not have. Only the node's copy is
+    // removed.
     if (!existsSync(target)) await rm(target, { force: true });
     await bind(source, target, '--rbind');
   }
@@ -75,8 +82,8 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
   await run('mount', ['--make-rshared', '/']).catch((error: unknown) => {
     log.debug('could not enable mount propagation', { err: errorMessage(error) });
   });
-  // Delegate cgroup controllers only if the node owns the root cgroup. If `cgroup` is set, the node runs in a child cgroup, and the root
-  // belongs to the host.
+  // Delegate cgroup controllers only if the node owns the root cgroup. If `cgroup` is set, the node runs in a
+  // child cgroup, and the root belongs to the host.
   if (cgroup === undefined) await delegateUnified(log);
   const missing = missingControllers(
     cgroup ?? (existsSync(join(CGROUPS, 'cgroup.controllers')) ? 'init' : '/'),
@@ -92,8 +99,9 @@ export async function prepareNode(flags: NodeFlags, log: Logger): Promise<NodeCg
     });
   }
   await chooseIptables();
-  // Check whether cgroups can be created. If they cannot, the node's init script mounts the cgroup file system read-only. A missing
-  // top-level `cgroup.procs` counts as writable, because that file only exists with cgroup v2.
+  // Check whether cgroups can be created. If they cannot, the node's init script mounts the cgroup file
+  // system read-only. A missing top-level `cgroup.procs` counts as writable, because that file only exists
+  // with cgroup v2.
   const isWritable = await access(join(CGROUPS, 'cgroup.procs'), constants.W_OK).then(
     () => true,
     (error: NodeJS.ErrnoException) => error.code === 'ENOENT',
@@ -113,7 +121,9 @@ async function storeDesktopDisks(folder: string): Promise<void> {
   await bind(folder, DESKTOP_DISKS, '--rbind');
 }
 
-/** On a kernel without nftables, makes the node's processes use the legacy variants of the iptables programs. */
+/**
+ * On a kernel without nftables, makes the node's processes use the legacy variants of the iptables programs.
+ */
 export async function chooseIptables(): Promise<void> {
   if ((await findNatTool('iptables')) !== 'iptables-legacy') return;
   await removeTree(LEGACY_TOOLS);
@@ -139,8 +149,8 @@ export async function ownMachineId(dataDir: string): Promise<string> {
 }
 
 /**
- * Lets root use kubectl on a control-plane node, with a copy of `admin.conf` as in kubeadm's instructions. Later
- * starts keep the user's edits, and only replace a certificate that has been renewed.
+ * Lets root use kubectl on a control-plane node, with a copy of `admin.conf` as in kubeadm's instructions.
+ * Later starts keep the user's edits, and only replace a certificate that has been renewed.
  */
 export async function copyAdminKubeconfig(
   admin = '/etc/kubernetes/admin.conf',
@@ -174,8 +184,8 @@ async function linkVolumes(flags: NodeFlags): Promise<void> {
 const WAITING_MOUNTS = '/run/kubelab/mounts';
 
 /**
- * Moves the staged host mounts to their targets. A failure stops the node, because pods would otherwise write to the node's own file system
- * instead of the host's folders.
+ * Moves the staged host mounts to their targets. A failure stops the node, because pods would otherwise write
+ * to the node's own file system instead of the host's folders.
  */
 export async function placeMounts(mounts: readonly NodeMount[]): Promise<void> {
   // Sort by path length, so that nested mounts come after their parents.
@@ -208,8 +218,9 @@ export async function bind(source: string, target: string, how = '--bind'): Prom
 const CGROUPS = '/sys/fs/cgroup';
 
 /**
- * Makes cgroups and kernel settings writable, because they are mounted read-only in a container. This uses a bind remount, which also works
- * if the container is not privileged. A `netns` node does not remount the cgroups, because they are the host's.
+ * Makes cgroups and kernel settings writable, because they are mounted read-only in a container. This uses a
+ * bind remount, which also works if the container is not privileged. A `netns` node does not remount the
+ * cgroups, because they are the host's.
  */
 async function makeWritable(ownsCgroups: boolean, log: Logger): Promise<void> {
   const folders = ownsCgroups ? await readdir(CGROUPS, { withFileTypes: true }) : [];
@@ -224,7 +235,8 @@ async function makeWritable(ownsCgroups: boolean, log: Logger): Promise<void> {
 }
 
 /**
- * Delegates the cgroup v2 controllers. It first moves all processes into a leaf cgroup, because cgroup v2 allows processes only in leaves.
+ * Delegates the cgroup v2 controllers. It first moves all processes into a leaf cgroup, because cgroup v2
+ * allows processes only in leaves.
  */
 export async function delegateUnified(log: Logger, root = CGROUPS): Promise<void> {
   const available = await readFile(join(root, 'cgroup.controllers'), 'utf8').catch(ifMissing);
@@ -232,8 +244,8 @@ export async function delegateUnified(log: Logger, root = CGROUPS): Promise<void
   try {
     const controllers = available.trim().split(/\s+/);
     const wanted = controllers.map((name) => `+${name}`).join(' ');
-    // The kernel rejects the write to `cgroup.subtree_control` if the root cgroup contains a process. A process may enter it at any time,
-    // so each attempt empties the root cgroup again first.
+    // The kernel rejects the write to `cgroup.subtree_control` if the root cgroup contains a process. A
+    // process may enter it at any time, so each attempt empties the root cgroup again first.
     for (let triesLeft = DELEGATE_TRIES; ; triesLeft--) {
       await emptyRootGroup(root);
       try {

@@ -1,7 +1,9 @@
 #!/bin/sh
-# The init process of a node. It starts the node's main process, forwards signals to it, and reaps orphaned processes.
+# The init process of a node. It starts the node's main process, forwards signals to it, and reaps orphaned
+# processes.
 
-# Drop the SYS_TIME capability (bit 25), so that not even a privileged pod can set the clock, which the node shares with the host.
+# Drop the SYS_TIME capability (bit 25), so that not even a privileged pod can set the clock, which the node
+# shares with the host.
 mask=$(sed -n 's/^CapBnd:[[:space:]]*//p' /proc/self/status)
 if [ $((0x${mask:-0} >> 25 & 1)) = 1 ]; then
   # Fail if setpriv has already run. Without the SETPCAP capability, setpriv succeeds but changes nothing.
@@ -13,6 +15,7 @@ fi
 "$@" &
 child=$!
 trap 'kill -TERM $child' TERM INT
-# `wait` also returns when a signal arrives or an orphan exits, so repeat it until the main process has exited.
+# `wait` also returns when a signal arrives or an orphan exits, so repeat it until the main process has
+# exited.
 while kill -0 $child 2>/dev/null; do wait $child; code=$?; done
 exit "${code:-1}"

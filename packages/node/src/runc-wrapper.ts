@@ -9,13 +9,14 @@ export interface NodeCgroups {
 /**
  * Returns a wrapper script that containerd runs instead of runc, or undefined if none is needed.
  *
- * The script removes the CPU settings from a container's `config.json`. If cgroups are read-only, it also removes the cgroup path. A
- * wrapper is needed because containerd always writes these fields, and only containerd 1.x has an option to prevent that.
+ * The script removes the CPU settings from a container's `config.json`. If cgroups are read-only, it also
+ * removes the cgroup path. A wrapper is needed because containerd always writes these fields, and only
+ * containerd 1.x has an option to prevent that.
  */
 export function runcWrapper({ isWritable, missing }: NodeCgroups): string | undefined {
   if (!missing.includes('cpu')) return undefined;
-  // If cgroups are read-only, clear the cgroup path and use rootless mode. runc then starts the container even though it cannot create a
-  // cgroup.
+  // If cgroups are read-only, clear the cgroup path and use rootless mode. runc then starts the container
+  // even though it cannot create a cgroup.
   const edits = [
     's/"cpu":{[^}]*}/"cpu":{}/',
     ...(isWritable ? [] : ['s/"cgroupsPath":"[^"]*"/"cgroupsPath":""/']),

@@ -1,4 +1,6 @@
-/** Gives a node the folders of a kubeadm node. They are stored in its data folder, so they survive a restart. */
+/**
+ * Gives a node the folders of a kubeadm node. They are stored in its data folder, so they survive a restart.
+ */
 import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DOCKER_DIR, KUBELET_DIR } from '@kubelab/lab/plan';

@@ -13,8 +13,8 @@ const authority = await createAuthority('test-ca', NOW_MS);
 const ca = new X509Certificate(authority.cert);
 
 test('OpenSSL reads the requested fields from a certificate', async () => {
-  // Use enough names that their DER encoding needs a two-byte length. The validity period also covers both ASN.1 time formats, UTCTime and
-  // GeneralizedTime.
+  // Use enough names that their DER encoding needs a two-byte length. The validity period also covers both
+  // ASN.1 time formats, UTCTime and GeneralizedTime.
   const dnsNames = Array.from({ length: 30 }, (_, i) => `host-${i}.example.org`);
   const request = {
     commonName: 'Zoë, of "ops"',

@@ -108,8 +108,8 @@ export async function issueCertificate(
 }
 
 /**
- * Generates the key pair that signs service account tokens, in PEM (PKCS #8 private key, SPKI public key). kubeadm uses RSA 2048 (RS256);
- * P-256 (ES256) is much faster to generate.
+ * Generates the key pair that signs service account tokens, in PEM (PKCS #8 private key, SPKI public key).
+ * kubeadm uses RSA 2048 (RS256); P-256 (ES256) is much faster to generate.
  */
 export async function createServiceAccountKeys(
   type: 'rsa' | 'ec' = 'rsa',
@@ -167,8 +167,9 @@ function nameOf(commonName: string, organizations: readonly string[]): Buffer {
 }
 
 /**
- * Returns a CA's DER-encoded subject name and its keys. Node.js does not expose a certificate's subject as DER. For kubelab's own CAs, the
- * subject string is therefore re-encoded. For other CAs, the subject and the key identifier are read with the X.509 library.
+ * Returns a CA's DER-encoded subject name and its keys. Node.js does not expose a certificate's subject as
+ * DER. For kubelab's own CAs, the subject string is therefore re-encoded. For other CAs, the subject and the
+ * key identifier are read with the X.509 library.
  */
 const partyOf = oncePer(async ({ cert, key }: KeyPair): Promise<Party & { readonly keyId: Buffer }> => {
   const { subject, publicKey, raw } = new X509Certificate(cert);

@@ -50,8 +50,8 @@ const EXTENDED_USAGES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Issues a PEM certificate for a CSR. The subject, names and key come from the CSR, the usages from the API object, and the lifetime from
- * the signer. Throws an Error if the CSR is not signed with its own key.
+ * Issues a PEM certificate for a CSR. The subject, names and key come from the CSR, the usages from the API
+ * object, and the lifetime from the signer. Throws an Error if the CSR is not signed with its own key.
  */
 export async function signCertificateRequest(
   authority: KeyPair,
@@ -67,7 +67,8 @@ export async function signCertificateRequest(
   const extended = wanted.usages.flatMap((usage) => EXTENDED_USAGES[usage] ?? []);
   const cert = await X509CertificateGenerator.create({
     serialNumber: serialNumber().toString('hex'),
-    // Pass names as objects rather than strings. Parsing a string can change the name, because a trailing backslash joins two attributes.
+    // Pass names as objects rather than strings. Parsing a string can change the name, because a trailing
+    // backslash joins two attributes.
     subject: request.parts.subjectName,
     issuer: issuer.subjectName,
     notBefore: new Date(wanted.nowMs - CLOCK_SKEW_MS),
@@ -102,7 +103,10 @@ async function signerOf({ cert, key }: KeyPair) {
   return { signingKey, signingAlgorithm };
 }
 
-/** Creates a new key (PEM, SEC 1) and a certificate request for it, as a kubelet does when it joins and when it renews its certificate. */
+/**
+ * Creates a new key (PEM, SEC 1) and a certificate request for it, as a kubelet does when it joins and when
+ * it renews its certificate.
+ */
 export async function createCertificateRequest(wanted: {
   readonly commonName: string;
   readonly organizations?: readonly string[];
@@ -124,8 +128,8 @@ export async function createCertificateRequest(wanted: {
 }
 
 /**
- * Returns the subject alternative names to sign: DNS names, email addresses, IP addresses and URIs. As in Kubernetes, other types are left
- * out, because approvers cannot see them.
+ * Returns the subject alternative names to sign: DNS names, email addresses, IP addresses and URIs. As in
+ * Kubernetes, other types are left out, because approvers cannot see them.
  */
 function generalNames({
   dnsNames = [],

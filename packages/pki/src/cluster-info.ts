@@ -1,16 +1,16 @@
 import { createHmac, timingSafeEqual, X509Certificate, createHash } from 'node:crypto';
 
 /**
- * Helpers for the signature of `kube-public/cluster-info` and for the CA certificate pin. A joining node uses both to verify that it has
- * reached the right cluster.
+ * Helpers for the signature of `kube-public/cluster-info` and for the CA certificate pin. A joining node uses
+ * both to verify that it has reached the right cluster.
  */
 
 /** The prefix of the ConfigMap keys that hold the signatures, one for each bootstrap token. */
 export const SIGNATURE_PREFIX = 'jws-kubeconfig-';
 
 /**
- * Returns a JWS (HS256) with a detached payload. The payload, `content`, is the kubeconfig from the `cluster-info` ConfigMap, which also
- * stores the signature.
+ * Returns a JWS (HS256) with a detached payload. The payload, `content`, is the kubeconfig from the
+ * `cluster-info` ConfigMap, which also stores the signature.
  */
 export function detachedSignature(content: string, id: string, secret: string): string {
   const header = Buffer.from(JSON.stringify({ alg: 'HS256', kid: id })).toString('base64url');
@@ -26,7 +26,10 @@ export function isSignedBy(content: string, signature: string, id: string, secre
   return given.length === wanted.length && timingSafeEqual(given, wanted);
 }
 
-/** Returns the hash of the CA's public key as `sha256:<hex>`, the format of kubeadm's `--discovery-token-ca-cert-hash`. */
+/**
+ * Returns the hash of the CA's public key as `sha256:<hex>`, the format of kubeadm's
+ * `--discovery-token-ca-cert-hash`.
+ */
 export function caCertificateHash(pem: string): string {
   const key = new X509Certificate(pem).publicKey.export({ type: 'spki', format: 'der' });
   return `sha256:${createHash('sha256').update(key).digest('hex')}`;

@@ -1,4 +1,7 @@
-/** Encodes the ASN.1 values that a certificate needs in DER (X.690). Each value is a tag, a length and the content. Pure. */
+/**
+ * Encodes the ASN.1 values that a certificate needs in DER (X.690). Each value is a tag, a length and the
+ * content. Pure.
+ */
 
 export function tagged(tag: number, ...parts: readonly Uint8Array[]): Buffer {
   const content = Buffer.concat(parts);
@@ -16,7 +19,10 @@ export const octetString = (bytes: Uint8Array) => tagged(0x04, bytes);
 export const sequence = (...values: readonly Uint8Array[]) => tagged(0x30, ...values);
 export const setOfOne = (value: Uint8Array) => tagged(0x31, value);
 
-/** Encodes an OID such as `2.5.4.3`. The first two numbers are combined, and each number is written in base 128. */
+/**
+ * Encodes an OID such as `2.5.4.3`. The first two numbers are combined, and each number is written in
+ * base 128.
+ */
 export function objectId(dotted: string): Buffer {
   const [first = 0, second = 0, ...rest] = dotted.split('.').map(Number);
   const bytes = [40 * first + second, ...rest].flatMap((number) =>
@@ -30,7 +36,10 @@ export function text(value: string): Buffer {
   return tagged(/^[A-Za-z0-9 '()+,\-./:=?]*$/.test(value) ? 0x13 : 0x0c, Buffer.from(value));
 }
 
-/** Encodes a time as RFC 5280 requires: as a UTCTime, with a two-digit year, until the end of 2049, and as a GeneralizedTime after that. */
+/**
+ * Encodes a time as RFC 5280 requires: as a UTCTime, with a two-digit year, until the end of 2049, and as a
+ * GeneralizedTime after that.
+ */
 export function time(ms: number): Buffer {
   const digits = new Date(ms).toISOString().replaceAll(/[-:T]|\.\d+/g, '');
   return digits < '2050' ? tagged(0x17, Buffer.from(digits.slice(2))) : tagged(0x18, Buffer.from(digits));

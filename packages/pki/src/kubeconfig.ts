@@ -29,8 +29,8 @@ interface AdminAccess {
 export type KubeconfigInput = ClusterAccess & Credentials;
 
 /**
- * Returns a kubeconfig with all certificates and keys embedded. It is formatted as JSON, which is valid YAML but can be read without a YAML
- * parser.
+ * Returns a kubeconfig with all certificates and keys embedded. It is formatted as JSON, which is valid YAML
+ * but can be read without a YAML parser.
  */
 export function kubeconfigText(input: KubeconfigInput): string {
   const { context = `${input.user}@${input.cluster}` } = input;
@@ -67,8 +67,8 @@ export function adminKubeconfigText(
 }
 
 /**
- * Copies the certificate and key from the kubeconfig `fresh` over each pair that its CA has issued to the same
- * subject. Only those values change, so `text` keeps its format, and its entries may have any names.
+ * Copies the certificate and key from the kubeconfig `fresh` over each pair that its CA has issued to the
+ * same subject. Only those values change, so `text` keeps its format, and its entries may have any names.
  */
 export function withRenewedCredentials(text: string, fresh: string): string {
   const [[ca], [cert], [key]] = [
@@ -117,8 +117,9 @@ function userFields(credentials: Credentials): Readonly<Record<string, string>> 
 }
 
 /**
- * Converts an EC key from PKCS #8 to SEC 1, the format that k3s uses. Any other text is returned unchanged. The conversion is needed
- * because the fabric8 Java client detects a key's type from its PEM label, and treats every PKCS #8 key as RSA.
+ * Converts an EC key from PKCS #8 to SEC 1, the format that k3s uses. Any other text is returned unchanged.
+ * The conversion is needed because the fabric8 Java client detects a key's type from its PEM label, and
+ * treats every PKCS #8 key as RSA.
  */
 export function clientKeyPem(pem: string): string {
   const key = pem.startsWith('-----BEGIN PRIVATE KEY-----')

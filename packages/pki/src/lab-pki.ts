@@ -19,7 +19,10 @@ import { DASHBOARD_USER } from './names.ts';
 /** The properties of a lab's members that their certificates depend on. */
 export interface PkiPlan {
   readonly lab: string;
-  /** The context in the administrator's kubeconfig. `USER@CLUSTER` names those two, and any other name is used for both. */
+  /**
+   * The context in the administrator's kubeconfig. `USER@CLUSTER` names those two, and any other name is used
+   * for both.
+   */
   readonly context?: string | undefined;
   readonly members: readonly PkiMember[];
   /** A hollow node is only a kubelet, and fetches no images. */
@@ -35,7 +38,10 @@ export interface PkiPlan {
   readonly apiNames?: readonly string[] | undefined;
   /** The type of the key that signs service account tokens. The default is RSA. */
   readonly tokenKey?: 'rsa' | 'ec' | undefined;
-  /** Whether to create kubeadm's `admin.conf` and `super-admin.conf` in `pki/`, for the control-plane nodes and for kind's users. */
+  /**
+   * Whether to create kubeadm's `admin.conf` and `super-admin.conf` in `pki/`, for the control-plane nodes
+   * and for kind's users.
+   */
   readonly hasKubeadmAdmins?: boolean | undefined;
 }
 
@@ -56,8 +62,8 @@ export interface PkiMember {
   /** The node that runs the member as a static pod. */
   readonly host?: string | undefined;
   /**
-   * True for upstream's scheduler and controller manager. They need a serving certificate, because the lab queries them to find out which
-   * instance is the leader.
+   * True for upstream's scheduler and controller manager. They need a serving certificate, because the lab
+   * queries them to find out which instance is the leader.
    */
   readonly isUpstream?: boolean | undefined;
 }
@@ -70,7 +76,10 @@ export interface PkiExpiry {
   readonly damaged?: string;
 }
 
-/** The groups of kubeadm's two administrators. The first gets its permissions from RBAC, and the second bypasses authorization. */
+/**
+ * The groups of kubeadm's two administrators. The first gets its permissions from RBAC, and the second
+ * bypasses authorization.
+ */
 const KUBEADM_ADMINS = { admin: 'kubeadm:cluster-admins', 'super-admin': 'system:masters' };
 
 const SERVER_URL = /https:\/\/[\w.:[\]-]+:\d+/g;
@@ -79,13 +88,14 @@ const SERVER_URL = /https:\/\/[\w.:[\]-]+:\d+/g;
 export const RENEW_BEFORE_MS = 90 * 86_400_000;
 
 /**
- * Creates the missing files of a lab's PKI in `folder`, and renews leaf certificates that expire soon. Returns true if it renewed any.
+ * Creates the missing files of a lab's PKI in `folder`, and renews leaf certificates that expire soon.
+ * Returns true if it renewed any.
  *
- * `pki/` holds the CAs, with upstream's file names. `members/<member>/` holds only what that member needs. `kubeconfig` is for the
- * user, who may edit it.
+ * `pki/` holds the CAs, with upstream's file names. `members/<member>/` holds only what that member needs.
+ * `kubeconfig` is for the user, who may edit it.
  *
- * PKI-1: a private key is readable only by its owner (0600). PKI-2: CA keys stay in `pki/`, except the one that the controller manager
- * signs with.
+ * PKI-1: a private key is readable only by its owner (0600). PKI-2: CA keys stay in `pki/`, except the one
+ * that the controller manager signs with.
  *
  * PKI-3: `pki/` and `kubeconfig` are durable when this returns. The many files in `members/` are not synced,
  * because each start issues a new certificate in place of one that is empty or damaged.
@@ -106,8 +116,8 @@ export async function completeLabPki(folder: string, plan: PkiPlan, nowMs: numbe
 }
 
 /**
- * Issues a new certificate in place of each one that lacks a name or address of `plan`, with the same validity
- * period. Changes no other file, so members may be running. Returns true if it replaced any.
+ * Issues a new certificate in place of each one that lacks a name or address of `plan`, with the same
+ * validity period. Changes no other file, so members may be running. Returns true if it replaced any.
  */
 export async function addMissingAddresses(folder: string, plan: PkiPlan): Promise<boolean> {
   const store = new PkiFolder(folder, 0, 'addresses');
@@ -161,8 +171,8 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
         'kubernetes.default.svc',
         `kubernetes.default.svc.${plan.clusterDomain}`,
       ];
-      // Include the load balancer's addresses in the certificate, because nodes connect through the load balancer, which does not terminate
-      // TLS.
+      // Include the load balancer's addresses in the certificate, because nodes connect through the load
+      // balancer, which does not terminate TLS.
       const balancers = plan.members.flatMap(({ kind, addresses }) => (kind === 'lb' ? addresses : []));
       const more = Object.groupBy(plan.apiNames ?? [], (name) => (isIP(name) === 0 ? 'names' : 'ips'));
       const dnsNames = [...service, 'lb-1', 'host.docker.internal', ...(more.names ?? [])];
@@ -193,15 +203,15 @@ async function visitLabPki(store: PkiFolder, plan: PkiPlan): Promise<void> {
     images: async (member, at) => {
       await store.file(`${at}/ca.crt`, ca.cert);
       await store.pair(`${at}/server`, ca, asServer(member));
-      // In labs that run in containers, the image server uses this certificate to create the Pod objects that represent the other
-      // components.
+      // In labs that run in containers, the image server uses this certificate to create the Pod objects that
+      // represent the other components.
       await store.file(`${at}/members.crt`, members.cert);
       await store.file(`${at}/members.key`, members.key);
     },
     dashboard: async (member, at) => {
       await store.file(`${at}/ca.crt`, ca.cert);
-      // The dashboard has the administrator's permissions but its own user name, so that the control service and the audit log can
-      // distinguish it from the administrator.
+      // The dashboard has the administrator's permissions but its own user name, so that the control service
+      // and the audit log can distinguish it from the administrator.
       await store.pair(`${at}/dashboard`, ca, asClient(DASHBOARD_USER, 'system:masters'));
       await store.pair(`${at}/server`, ca, asServer(member));
       const control = { name: 'control', kind: member.kind, addresses: [] };
@@ -250,8 +260,8 @@ function asClient(commonName: string, ...organizations: string[]): CertificateRe
 }
 
 /**
- * Returns the request for a serving certificate that covers the component's name, its node's name, loopback (for published ports), and any
- * fixed addresses.
+ * Returns the request for a serving certificate that covers the component's name, its node's name, loopback
+ * (for published ports), and any fixed addresses.
  */
 function asServer(
   member: PkiMember,
@@ -278,7 +288,10 @@ const issuerOf = oncePer(certificateOf);
 
 type Mode = 'read' | 'complete' | 'renew' | 'addresses';
 
-/** Creates the missing PKI files in a folder. It uses synchronous I/O, so that a large lab does not open thousands of files at once. */
+/**
+ * Creates the missing PKI files in a folder. It uses synchronous I/O, so that a large lab does not open
+ * thousands of files at once.
+ */
 class PkiFolder {
   /** The earliest expiry among the existing certificates, before any renewal. */
   readonly expiry: { -readonly [K in keyof PkiExpiry]: PkiExpiry[K] } = {
@@ -348,7 +361,9 @@ class PkiFolder {
     if (this.#createsFiles && this.#read(path) !== text) this.#write(path, text);
   }
 
-  /** The user may have edited this file, so only its credentials and the lab's address are kept up to date. */
+  /**
+   * The user may have edited this file, so only its credentials and the lab's address are kept up to date.
+   */
   async userKubeconfig(fresh: string, server: string): Promise<void> {
     if (!this.#createsFiles) return;
     const bytes = this.#readBytes('kubeconfig') ?? Buffer.alloc(0);
@@ -375,7 +390,8 @@ class PkiFolder {
   #write(path: string, text: string | Buffer): void {
     const target = join(this.#folder, path);
     mkdirSync(dirname(target), { recursive: true, mode: 0o700 });
-    // The files in `members/` are written in place, because they may be mounted, and the next start repairs them.
+    // The files in `members/` are written in place, because they may be mounted, and the next start repairs
+    // them.
     if (path.startsWith('members/')) return writeFileSync(target, text, { mode: 0o600 });
     // An existing file is replaced atomically, because the user's edits could not be restored.
     if (this.#read(path) !== undefined) return replaceFileSync(target, text, { mode: 0o600 });
@@ -399,7 +415,9 @@ class PkiFolder {
     return isKept ? found : undefined;
   }
 
-  /** A new CA or signing key would invalidate the credentials that users have, so that is left to the user. */
+  /**
+   * A new CA or signing key would invalidate the credentials that users have, so that is left to the user.
+   */
   #rejectDamaged(...paths: readonly string[]): never {
     throw new Error(
       `${paths.map((path) => join(this.#folder, path)).join(' or ')} is damaged: restore both files, or delete ` +

@@ -1,4 +1,7 @@
-/** Certificate requests. The library that writes and signs them is slow to load and seldom needed, so it is loaded at the first call. */
+/**
+ * Certificate requests. The library that writes and signs them is slow to load and seldom needed, so it is
+ * loaded at the first call.
+ */
 import type * as Library from './certificate-request.ts';
 
 export const createCertificateRequest: typeof Library.createCertificateRequest = async (wanted) =>

@@ -1,6 +1,6 @@
 /**
- * Thrown when an invariant is violated. This always indicates a bug in this package or in the code that drives it, never bad input. The
- * Raft node must then stop.
+ * Thrown when an invariant is violated. This always indicates a bug in this package or in the code that
+ * drives it, never bad input. The Raft node must then stop.
  */
 export class RaftInvariantError extends Error {
   /** The invariant's ID, as listed in the README, e.g. `RAFT-4`. */

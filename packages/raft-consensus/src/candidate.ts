@@ -15,8 +15,8 @@ export function stepCandidate(core: Core, message: Message): void {
     case 'pre-vote-response':
     case 'vote-response':
       return handleAnswer(core, message);
-    // A candidate drops requests, because it has no leader to forward them to. It also drops the remaining message types, which are meant
-    // for other roles.
+    // A candidate drops requests, because it has no leader to forward them to. It also drops the remaining
+    // message types, which are meant for other roles.
     default:
       return;
   }
@@ -24,11 +24,12 @@ export function stepCandidate(core: Core, message: Message): void {
 
 function handleAnswer(core: Core, message: PreVoteResponseMessage | VoteResponseMessage): void {
   learnCommit(core, message);
-  // RAFT-10: the commit index in the response may show that a configuration change is committed. If so, stop campaigning, because the
-  // change must be applied first.
+  // RAFT-10: the commit index in the response may show that a configuration change is committed. If so, stop
+  // campaigning, because the change must be applied first.
   if (core.log.hasUnappliedConf()) return core.becomeFollower(core.term, undefined);
   if (message.type === 'pre-vote-response') {
-    // Count a pre-vote response only during the pre-vote round that it answers. Ignore it during the real election or a later round.
+    // Count a pre-vote response only during the pre-vote round that it answers. Ignore it during the real
+    // election or a later round.
     const isOurs = core.role === 'pre-candidate' && (!message.granted || message.term === core.term + 1);
     if (isOurs) recordVote(core, message.from, message.granted);
   } else if (core.role === 'candidate') {

@@ -100,8 +100,8 @@ test('RAFT-14 after any sequence of changes, configurations are valid and the qu
           continue;
         }
         checkConf(next);
-        // If one group of voters wins in the old configuration, the remaining voters must not win in the new one. Otherwise there could be
-        // two leaders in one term.
+        // If one group of voters wins in the old configuration, the remaining voters must not win in the new
+        // one. Otherwise there could be two leaders in one term.
         const before = voteResult(conf, (id) => some.includes(id));
         const after = voteResult(next, (id) => !some.includes(id));
         assert.ok(!(before === 'won' && after === 'won'), `${describeConf(conf)} → ${describeConf(next)}`);

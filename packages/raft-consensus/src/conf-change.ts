@@ -1,6 +1,6 @@
 /**
- * Pure functions that compute the next configuration (Raft §6, thesis §4). The core decides when to apply it. A change of at most one voter
- * takes one step, and any larger change passes through a joint configuration.
+ * Pure functions that compute the next configuration (Raft §6, thesis §4). The core decides when to apply it.
+ * A change of at most one voter takes one step, and any larger change passes through a joint configuration.
  */
 import { assert } from './assert.ts';
 import { confOf, type ConfState, type NodeId } from './types.ts';
@@ -32,12 +32,18 @@ export function confChange(steps: readonly ConfChangeStep[], context = ''): Conf
   return { transition: 'auto', steps, context };
 }
 
-/** Encodes the change as UTF-8 JSON, because configuration changes are rare and JSON keeps them readable in the log. */
+/**
+ * Encodes the change as UTF-8 JSON, because configuration changes are rare and JSON keeps them readable in
+ * the log.
+ */
 export function encodeConfChange(change: ConfChange): Uint8Array {
   return new TextEncoder().encode(JSON.stringify(change));
 }
 
-/** Decodes a configuration change. Throws `ConfChangeError` if `data`, which may come from another member, is not a valid change. */
+/**
+ * Decodes a configuration change. Throws `ConfChangeError` if `data`, which may come from another member, is
+ * not a valid change.
+ */
 export function decodeConfChange(data: Uint8Array): ConfChange {
   try {
     const change = JSON.parse(new TextDecoder().decode(data)) as ConfChange;
@@ -92,8 +98,8 @@ function entered(conf: ConfState, change: ConfChange): ConfState {
 
   const isSimple = change.transition === 'auto' && voters.symmetricDifference(new Set(conf.voters)).size <= 1;
   if (isSimple) return confOf([...voters], [...learners]);
-  // A node cannot be both a voter and a learner, so a demoted voter becomes a learner only when the joint configuration ends. Until then it
-  // is an outgoing voter.
+  // A node cannot be both a voter and a learner, so a demoted voter becomes a learner only when the joint
+  // configuration ends. Until then it is an outgoing voter.
   const outgoing = new Set(conf.voters);
   return {
     voters: [...voters],
@@ -109,7 +115,10 @@ function left(conf: ConfState): ConfState {
   return confOf(conf.voters, [...conf.learners, ...conf.learnersNext]);
 }
 
-/** RAFT-14: asserts that voters and learners are disjoint, and that only a joint configuration has outgoing members. */
+/**
+ * RAFT-14: asserts that voters and learners are disjoint, and that only a joint configuration has outgoing
+ * members.
+ */
 export function checkConf(conf: ConfState): void {
   for (const learner of conf.learners) {
     assert(!isVoter(conf, learner), 'RAFT-14', `${learner} is both a voter and a learner`);

@@ -4,40 +4,61 @@ import type { NodeId } from './types.ts';
 export interface RaftConfig {
   readonly id: NodeId;
   /**
-   * Ticks without a message from the leader before a follower campaigns. The actual timeout is randomized in [n, 2n), so that split votes
-   * are rare. This is also the leader's lease: a follower that has heard from its leader within this time refuses to vote.
+   * Ticks without a message from the leader before a follower campaigns. The actual timeout is randomized in
+   * [n, 2n), so that split votes are rare. This is also the leader's lease: a follower that has heard from
+   * its leader within this time refuses to vote.
    */
   readonly electionTicks: number;
-  /** Ticks between heartbeats. Must be well below electionTicks, or a single lost heartbeat triggers an election. */
+  /**
+   * Ticks between heartbeats. Must be well below electionTicks, or a single lost heartbeat triggers an
+   * election.
+   */
   readonly heartbeatTicks: number;
   /**
-   * If true, a member checks that it could win an election before it increases its term. A member that returns from a partition then does
-   * not depose a working leader. Default true.
+   * If true, a member checks that it could win an election before it increases its term. A member that
+   * returns from a partition then does not depose a working leader. Default true.
    */
   readonly preVote: boolean;
   /**
-   * If true, a leader steps down when it has not heard from a majority for electionTicks. Voters also ignore candidates while the current
-   * leader's lease is valid. Default true.
+   * If true, a leader steps down when it has not heard from a majority for electionTicks. Voters also ignore
+   * candidates while the current leader's lease is valid. Default true.
    */
   readonly checkQuorum: boolean;
   /**
-   * `safe` (the default): a read waits for one round of heartbeats. `lease`: a read trusts the leader's lease, which is only correct if no
-   * member's clock runs much faster than another's. `lease` requires checkQuorum.
+   * `safe` (the default): a read waits for one round of heartbeats. `lease`: a read trusts the leader's
+   * lease, which is only correct if no member's clock runs much faster than another's. `lease` requires
+   * checkQuorum.
    */
   readonly readOnly: 'safe' | 'lease';
-  /** Whether followers forward proposals to the leader. If false, `propose` returns `not-leader`. Default true. */
+  /**
+   * Whether followers forward proposals to the leader. If false, `propose` returns `not-leader`. Default
+   * true.
+   */
   readonly forwardProposals: boolean;
-  /** Maximum bytes of entries in one append message. At least one entry is sent, whatever its size. Default 1 MiB. */
+  /**
+   * Maximum bytes of entries in one append message. At least one entry is sent, whatever its size. Default 1
+   * MiB.
+   */
   readonly messageBytesMax: number;
   /**
-   * Maximum bytes of entries that one `Ready` passes to the state machine, so that applying them does not starve heartbeats. Default 4 MiB.
+   * Maximum bytes of entries that one `Ready` passes to the state machine, so that applying them does not
+   * starve heartbeats. Default 4 MiB.
    */
   readonly committedBytesMax: number;
-  /** Maximum number of in-flight append messages per follower, which allows pipelining without flooding a slow one. Default 256. */
+  /**
+   * Maximum number of in-flight append messages per follower, which allows pipelining without flooding a slow
+   * one. Default 256.
+   */
   readonly inflightMessagesMax: number;
-  /** Maximum bytes of in-flight entries per follower, which limits the memory that a dead follower can tie up. Default 64 MiB. */
+  /**
+   * Maximum bytes of in-flight entries per follower, which limits the memory that a dead follower can tie up.
+   * Default 64 MiB.
+   */
   readonly inflightBytesMax: number;
-  /** Maximum bytes of uncommitted entries at the leader, which limits memory while there is no quorum. Default 256 MiB. */
+  /**
+   * Maximum bytes of uncommitted entries at the leader, which limits memory while there is no quorum. Default
+   * 256 MiB.
+   */
   readonly uncommittedBytesMax: number;
   /** Maximum bytes of one proposal. Default 4 MiB. */
   readonly entryBytesMax: number;

@@ -1,6 +1,7 @@
 /**
- * The state of one member and its role transitions. The handlers (`follower.ts`, `candidate.ts`, `leader.ts`, `election.ts`) act on it;
- * `raft.ts` is the interface for callers. Nothing here does I/O or reads a clock, and the only source of randomness is `random`.
+ * The state of one member and its role transitions. The handlers (`follower.ts`, `candidate.ts`, `leader.ts`,
+ * `election.ts`) act on it; `raft.ts` is the interface for callers. Nothing here does I/O or reads a clock,
+ * and the only source of randomness is `random`.
  */
 import { assert } from './assert.ts';
 import { isVoter } from './conf-change.ts';
@@ -15,7 +16,9 @@ import type { ConfState, InitialState, NodeId, Random, ReadState, Role } from '.
 export interface Leadership {
   readonly progress: Map<NodeId, Progress>;
   readonly reads: ReadRounds;
-  /** The index of the empty entry that started this term. Once it is committed, so is everything before it. */
+  /**
+   * The index of the empty entry that started this term. Once it is committed, so is everything before it.
+   */
   readonly firstIndex: number;
   /** No further configuration change is accepted until this index is applied. */
   pendingConfIndex: number;
@@ -55,8 +58,9 @@ export class Core {
     this.config = config;
     this.#random = random;
     this.log = new RaftLog(initial);
-    // If the log has a later term than the hard state, a torn write stored the entries but not the term. Use the log's term, with no vote.
-    // This member cannot have voted in that term, because a vote is always stored together with its term.
+    // If the log has a later term than the hard state, a torn write stored the entries but not the term. Use
+    // the log's term, with no vote. This member cannot have voted in that term, because a vote is always
+    // stored together with its term.
     const { term, vote } = initial.hardState;
     this.term = Math.max(term, this.log.lastTerm);
     this.vote = this.term === term ? vote : undefined;
@@ -80,7 +84,10 @@ export class Core {
     else this.messages.push(message);
   }
 
-  /** Reports whether this member may campaign. Returns false for learners, and while a snapshot is waiting to be restored. */
+  /**
+   * Reports whether this member may campaign. Returns false for learners, and while a snapshot is waiting to
+   * be restored.
+   */
   isPromotable(): boolean {
     return isVoter(this.conf, this.id) && this.log.applied >= this.log.snapshotIndex;
   }
@@ -101,7 +108,10 @@ export class Core {
     this.leader = leader;
   }
 
-  /** Becomes a pre-candidate. A pre-vote changes neither the term nor the vote, so nothing has to be persisted (thesis §9.6). */
+  /**
+   * Becomes a pre-candidate. A pre-vote changes neither the term nor the vote, so nothing has to be persisted
+   * (thesis §9.6).
+   */
   becomePreCandidate(): void {
     assert(this.role !== 'leader', 'RAFT-1', 'a leader does not campaign');
     this.#enterTerm(this.term);
@@ -124,7 +134,10 @@ export class Core {
     this.leading = leading;
   }
 
-  /** Sets the term and resets the role-specific state. Called for every role change. RAFT-2: terms never decrease. */
+  /**
+   * Sets the term and resets the role-specific state. Called for every role change. RAFT-2: terms never
+   * decrease.
+   */
   #enterTerm(term: number): void {
     assert(term >= this.term, 'RAFT-2', `term decreases from ${this.term} to ${term}`);
     if (term > this.term) {

@@ -27,8 +27,8 @@ export function tickElection(core: Core): void {
 
 export function tryCampaign(core: Core, type: CampaignType): void {
   if (core.role === 'leader' || !core.isPromotable()) return;
-  // RAFT-10: do not start an election while a configuration change is committed but not yet applied, because the election would use the
-  // wrong quorum.
+  // RAFT-10: do not start an election while a configuration change is committed but not yet applied, because
+  // the election would use the wrong quorum.
   if (core.log.hasUnappliedConf()) return;
   campaign(core, type);
 }
@@ -70,8 +70,8 @@ export function recordVote(core: Core, voter: NodeId, granted: boolean): void {
 }
 
 /**
- * Reports whether a vote request must be ignored because the leader's lease is still valid. During the lease, a member neither votes nor
- * adopts a candidate's term.
+ * Reports whether a vote request must be ignored because the leader's lease is still valid. During the lease,
+ * a member neither votes nor adopts a candidate's term.
  */
 export function refusesWithinLease(core: Core, message: VoteMessage | PreVoteMessage): boolean {
   if (message.type === 'vote' && message.isTransfer) return false;
@@ -88,7 +88,8 @@ export function handleVote(core: Core, message: VoteMessage): void {
     core.castVote(message.from);
     core.electionElapsed = 0;
   }
-  // A learner also responds to vote requests, because it may have been promoted to voter without knowing it yet.
+  // A learner also responds to vote requests, because it may have been promoted to voter without knowing it
+  // yet.
   answerVote(core, message, 'vote-response', core.term, granted);
 }
 // #endregion
@@ -99,8 +100,8 @@ export function handlePreVote(core: Core, message: PreVoteMessage): void {
     core.vote === message.from ||
     (core.vote === undefined && core.leader === undefined);
   const granted = isFree && core.log.isUpToDate(message.lastIndex, message.lastTerm);
-  // If the pre-vote is granted, the response carries the requested term, which is ahead of this member's term. If it is rejected, the
-  // response carries this member's term, so that the candidate can catch up.
+  // If the pre-vote is granted, the response carries the requested term, which is ahead of this member's
+  // term. If it is rejected, the response carries this member's term, so that the candidate can catch up.
   const term = granted ? message.term : core.term;
   answerVote(core, message, 'pre-vote-response', term, granted);
 }
@@ -121,7 +122,10 @@ function answerVote(
   core.send({ type, from: core.id, to, term, granted, commit, commitTerm: core.log.termAt(commit) ?? 0 });
 }
 
-/** Adopts the commit index from a vote response, if this log has the same entry at that index. The entry may be from any term. */
+/**
+ * Adopts the commit index from a vote response, if this log has the same entry at that index. The entry may
+ * be from any term.
+ */
 export function learnCommit(
   core: Core,
   { commit, commitTerm }: VoteResponseMessage | PreVoteResponseMessage,

@@ -27,14 +27,14 @@ export function stepFollower(core: Core, message: Message): void {
       onLeaderMessage(core, message);
       return handleSnapshot(core, message);
     case 'timeout-now':
-      // Campaign without a pre-vote, because the leader has just checked that this member's log is complete. During a leadership transfer,
-      // the other members vote even if the leader's lease is still valid.
+      // Campaign without a pre-vote, because the leader has just checked that this member's log is complete.
+      // During a leadership transfer, the other members vote even if the leader's lease is still valid.
       return tryCampaign(core, 'transfer');
     case 'read-index-response':
       core.reads.push({ index: message.index, context: message.context });
       return;
-    // Drop requests that other members forwarded here, because they were meant for a leader. Also ignore responses to requests that this
-    // member sent in an earlier role.
+    // Drop requests that other members forwarded here, because they were meant for a leader. Also ignore
+    // responses to requests that this member sent in an earlier role.
     default:
       return;
   }
@@ -66,8 +66,8 @@ export function acknowledge(core: Core, { from: to }: Message, index: number): v
 /**
  * Rejects an append. The response includes a hint: the last index at which the two logs may still match.
  *
- * The hint skips entries whose term is above `prevTerm`. Those entries cannot match, because none of the leader's entries up to `prevIndex`
- * has a term above `prevTerm`.
+ * The hint skips entries whose term is above `prevTerm`. Those entries cannot match, because none of the
+ * leader's entries up to `prevIndex` has a term above `prevTerm`.
  */
 function reject(core: Core, message: AppendMessage): void {
   const { prevIndex, prevTerm, from: to } = message;
@@ -86,28 +86,30 @@ function reject(core: Core, message: AppendMessage): void {
 }
 
 function handleHeartbeat(core: Core, message: HeartbeatMessage): void {
-  // This is safe because the leader caps the commit index at the last entry that is known to match in this follower's log (RAFT-5 checks
-  // this).
+  // This is safe because the leader caps the commit index at the last entry that is known to match in this
+  // follower's log (RAFT-5 checks this).
   core.log.commitTo(message.commit);
   const { id: from, term } = core;
   core.send({ type: 'heartbeat-response', from, to: message.from, term, round: message.round });
 }
 
 function handleCommit(core: Core, message: CommitMessage): void {
-  // The commit index is safe to use. As in a heartbeat, the leader never sends an index beyond the last entry that it knows this follower's
-  // log to match.
+  // The commit index is safe to use. As in a heartbeat, the leader never sends an index beyond the last entry
+  // that it knows this follower's log to match.
   core.log.commitTo(message.commit);
 }
 
 function handleSnapshot(core: Core, message: SnapshotMessage): void {
   const { log } = core;
   const { index, term, conf } = message.snapshot.metadata;
-  // Accept a snapshot only if its configuration includes this member, or if this member is still joining. A joining member may receive a
-  // snapshot that was taken before it was added. A member counts as joining while its own configuration does not list it.
+  // Accept a snapshot only if its configuration includes this member, or if this member is still joining. A
+  // joining member may receive a snapshot that was taken before it was added. A member counts as joining
+  // while its own configuration does not list it.
   const isOurs = membersOf(conf).includes(core.id) || !membersOf(core.conf).includes(core.id);
   if (index <= log.commit || !isOurs) return acknowledge(core, message, log.commit);
   if (log.matches(index, term)) {
-    // Nothing has to be restored: the log already has these entries, and this member just did not know that they were committed.
+    // Nothing has to be restored: the log already has these entries, and this member just did not know that
+    // they were committed.
     log.commitTo(index);
     return acknowledge(core, message, log.commit);
   }

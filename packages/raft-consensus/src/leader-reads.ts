@@ -1,4 +1,7 @@
-/** Linearizable reads at the leader (thesis §6.4): one round of heartbeats for all reads that have arrived since the last Ready. */
+/**
+ * Linearizable reads at the leader (thesis §6.4): one round of heartbeats for all reads that have arrived
+ * since the last Ready.
+ */
 import { assert } from './assert.ts';
 import type { Core, Leadership } from './core.ts';
 import { quorumIndex } from './quorum.ts';
@@ -10,7 +13,10 @@ export function readAsLeader(core: Core, context: ReadContext): ReadOutcome {
   return core.leadership().reads.add({ from: core.id, context }) ? 'accepted' : 'too-many-pending';
 }
 
-/** RAFT-9: wait until an entry of this term is committed. Until then, this leader may not know what earlier leaders committed. */
+/**
+ * RAFT-9: wait until an entry of this term is committed. Until then, this leader may not know what earlier
+ * leaders committed.
+ */
 // #region read-quorum
 export function beginReadRound(core: Core, leading: Leadership): void {
   if (!leading.reads.hasWaiting() || core.log.commit < leading.firstIndex) return;

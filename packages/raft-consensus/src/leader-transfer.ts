@@ -12,8 +12,8 @@ export function startTransfer(core: Core, to: NodeId): void {
   if (leading.leadTransferee === to) return;
   leading.leadTransferee = to;
   core.electionElapsed = 0; // the transfer must finish within one election timeout
-  // Send an append message even if it has no entries, because the transfer target's response shows immediately whether earlier entries were
-  // lost.
+  // Send an append message even if it has no entries, because the transfer target's response shows
+  // immediately whether earlier entries were lost.
   if (progress.match < core.log.lastIndex) sendAppend(core, to, progress, true);
   finishTransfer(core, leading, progress);
 }

@@ -3,8 +3,8 @@
  *
  *   snapshotIndex ≤ applied ≤ applying ≤ commit ≤ lastIndex          stable ≤ offered ≤ lastIndex
  *
- * `applying` and `offered` are the last indexes that a Ready has handed to the driver, to apply and to write respectively. `applied` and
- * `stable` are the last indexes that the driver has acknowledged.
+ * `applying` and `offered` are the last indexes that a Ready has handed to the driver, to apply and to write
+ * respectively. `applied` and `stable` are the last indexes that the driver has acknowledged.
  * Right after a snapshot is restored, `applied` is behind `snapshotIndex` until the Ready is advanced.
  *
  * In etcd: `raftLog` in log.go, and `unstable` in log_unstable.go of etcd-io/raft.
@@ -13,8 +13,8 @@ import { assert } from './assert.ts';
 import type { Entry, InitialState, Snapshot } from './types.ts';
 
 /**
- * A log write that the driver has not finished yet. If the log is truncated in the meantime, `lastIndex` is lowered to exclude the
- * truncated entries.
+ * A log write that the driver has not finished yet. If the log is truncated in the meantime, `lastIndex` is
+ * lowered to exclude the truncated entries.
  */
 export interface LogWrite {
   lastIndex: number;
@@ -33,7 +33,10 @@ export class RaftLog {
 
   #entries: Entry[];
   #writes: LogWrite[] = [];
-  /** The indexes of the log's conf-change entries, ascending. There are few, and they are checked before each campaign. */
+  /**
+   * The indexes of the log's conf-change entries, ascending. There are few, and they are checked before each
+   * campaign.
+   */
   #confIndexes: number[] = [];
 
   constructor(initial: InitialState) {
@@ -79,16 +82,16 @@ export class RaftLog {
   }
 
   /**
-   * Reports whether the given log is at least as up to date as this one. The last terms are compared first, and then the lengths (Raft
-   * §5.4.1).
+   * Reports whether the given log is at least as up to date as this one. The last terms are compared first,
+   * and then the lengths (Raft §5.4.1).
    */
   isUpToDate(lastIndex: number, lastTerm: number): boolean {
     return lastTerm > this.lastTerm || (lastTerm === this.lastTerm && lastIndex >= this.lastIndex);
   }
 
   /**
-   * Returns the entries with indexes `from` through `to`, stopping before they exceed `bytesMax`. The first entry is returned even if it
-   * alone exceeds that limit.
+   * Returns the entries with indexes `from` through `to`, stopping before they exceed `bytesMax`. The first
+   * entry is returned even if it alone exceeds that limit.
    */
   slice(from: number, to: number, bytesMax = Number.POSITIVE_INFINITY): Entry[] {
     assert(from > this.snapshotIndex, 'RAFT-7', `entry ${from} has been compacted`);
@@ -115,7 +118,10 @@ export class RaftLog {
     this.#push(entries);
   }
 
-  /** Appends the leader's entries on a follower, truncating any conflicting tail. Returns the last matching index. */
+  /**
+   * Appends the leader's entries on a follower, truncating any conflicting tail. Returns the last matching
+   * index.
+   */
   follow(prevIndex: number, entries: readonly Entry[]): number {
     const isNew = (entry: Entry): boolean => !this.matches(entry.index, entry.term);
     const from = entries.findIndex(isNew);
@@ -140,9 +146,9 @@ export class RaftLog {
   }
 
   /**
-   * Returns the index and term of the last entry at or before `index` whose term is at most `term`. The returned term is 0 if that entry is
-   * compacted. After a rejected append, the leader and the follower both use this to skip whole terms. A binary search works because terms
-   * never decrease along a log.
+   * Returns the index and term of the last entry at or before `index` whose term is at most `term`. The
+   * returned term is 0 if that entry is compacted. After a rejected append, the leader and the follower both
+   * use this to skip whole terms. A binary search works because terms never decrease along a log.
    */
   lastAtOrBelowTerm(index: number, term: number): { index: number; term: number } {
     let low = this.snapshotIndex;
@@ -161,7 +167,10 @@ export class RaftLog {
     return this.#confIndexes.some((index) => index > this.applied && index <= this.commit);
   }
 
-  /** Replaces the whole log with the snapshot. This is safe, because all entries up to the snapshot's index are committed. */
+  /**
+   * Replaces the whole log with the snapshot. This is safe, because all entries up to the snapshot's index
+   * are committed.
+   */
   restore(snapshot: Snapshot): void {
     const { index, term } = snapshot.metadata;
     assert(index > this.commit, 'RAFT-7', `snapshot ${index} is not ahead of commit ${this.commit}`);
@@ -186,7 +195,10 @@ export class RaftLog {
     this.#confIndexes = this.#confIndexes.filter((conf) => conf > index);
   }
 
-  /** Returns the entries that have not yet been passed to the driver for writing, and records the pending write. */
+  /**
+   * Returns the entries that have not yet been passed to the driver for writing, and records the pending
+   * write.
+   */
   takeUnwritten(): { entries: Entry[]; write: LogWrite } {
     const entries = this.offered < this.lastIndex ? this.slice(this.offered + 1, this.lastIndex) : [];
     this.offered = this.lastIndex;
@@ -202,7 +214,10 @@ export class RaftLog {
     assert(this.stable <= this.offered, 'RAFT-8', `stable ${this.stable} is beyond offered ${this.offered}`);
   }
 
-  /** Returns the committed entries that have not yet been passed to the driver for applying. RAFT-6: each is returned once, in order. */
+  /**
+   * Returns the committed entries that have not yet been passed to the driver for applying. RAFT-6: each is
+   * returned once, in order.
+   */
   takeCommitted(bytesMax: number): Entry[] {
     if (this.applying >= this.commit) return [];
     const entries = this.slice(this.applying + 1, this.commit, bytesMax);

@@ -13,15 +13,15 @@ interface Envelope {
   readonly from: NodeId;
   readonly to: NodeId;
   /**
-   * The sender's term, or 0 in a forwarded request. In a `pre-vote`, and in a `pre-vote-response` that grants the vote, this is the term
-   * that the candidate proposes.
+   * The sender's term, or 0 in a forwarded request. In a `pre-vote`, and in a `pre-vote-response` that grants
+   * the vote, this is the term that the candidate proposes.
    */
   readonly term: number;
 }
 
 /**
- * Carries the log entries that come after the entry at `prevIndex` with term `prevTerm`. The leader sends it with no entries to find out
- * how much of the follower's log matches its own.
+ * Carries the log entries that come after the entry at `prevIndex` with term `prevTerm`. The leader sends it
+ * with no entries to find out how much of the follower's log matches its own.
  */
 export interface AppendMessage extends Envelope {
   readonly type: 'append';
@@ -36,8 +36,8 @@ export interface AppendMessage extends Envelope {
  *
  * If the append was accepted, `index` is the last entry at which the two logs are known to match.
  *
- * If it was rejected, `index` repeats the append's `prevIndex`. `hintIndex` and `hintTerm` then identify the last entry at which the
- * follower's log could match the leader's.
+ * If it was rejected, `index` repeats the append's `prevIndex`. `hintIndex` and `hintTerm` then identify the
+ * last entry at which the follower's log could match the leader's.
  */
 export interface AppendResponseMessage extends Envelope {
   readonly type: 'append-response';
@@ -47,7 +47,10 @@ export interface AppendResponseMessage extends Envelope {
   readonly hintTerm: number;
 }
 
-/** A heartbeat from the leader. `round` is the number of its read-index round; a response confirms that round and all earlier ones. */
+/**
+ * A heartbeat from the leader. `round` is the number of its read-index round; a response confirms that round
+ * and all earlier ones.
+ */
 export interface HeartbeatMessage extends Envelope {
   readonly type: 'heartbeat';
   readonly commit: number;
@@ -55,8 +58,8 @@ export interface HeartbeatMessage extends Envelope {
 }
 
 /**
- * Tells a follower that entries it has acknowledged are committed up to this index. It needs no response: if it is lost, the next append or
- * heartbeat carries the same index.
+ * Tells a follower that entries it has acknowledged are committed up to this index. It needs no response: if
+ * it is lost, the next append or heartbeat carries the same index.
  */
 export interface CommitMessage extends Envelope {
   readonly type: 'commit';
@@ -69,17 +72,22 @@ export interface HeartbeatResponseMessage extends Envelope {
 }
 
 /**
- * Sent when the follower needs entries that have been compacted. The core fills in only the metadata of the leader's applied state.
+ * Sent when the follower needs entries that have been compacted. The core fills in only the metadata of the
+ * leader's applied state.
  *
- * The driver can add the data to this message. Alternatively, it can transfer the state separately, and then pass this message to `step` on
- * the receiver. The driver may change the metadata to match the state that it actually sends. It reports the outcome with `reportSnapshot`.
+ * The driver can add the data to this message. Alternatively, it can transfer the state separately, and then
+ * pass this message to `step` on the receiver. The driver may change the metadata to match the state that it
+ * actually sends. It reports the outcome with `reportSnapshot`.
  */
 export interface SnapshotMessage extends Envelope {
   readonly type: 'snapshot';
   readonly snapshot: Snapshot;
 }
 
-/** A vote request. If `isTransfer` is set, the leader requested this election, so voters ignore their current leader and its lease. */
+/**
+ * A vote request. If `isTransfer` is set, the leader requested this election, so voters ignore their current
+ * leader and its lease.
+ */
 export interface VoteMessage extends Envelope {
   readonly type: 'vote';
   readonly lastIndex: number;
@@ -88,8 +96,9 @@ export interface VoteMessage extends Envelope {
 }
 
 /**
- * The response to a vote request. `commit` is the voter's commit index, and `commitTerm` is that entry's term. They let the candidate learn
- * that a configuration change in its log is committed. Otherwise, it could keep asking the wrong members for votes forever (RAFT-17).
+ * The response to a vote request. `commit` is the voter's commit index, and `commitTerm` is that entry's
+ * term. They let the candidate learn that a configuration change in its log is committed. Otherwise, it could
+ * keep asking the wrong members for votes forever (RAFT-17).
  */
 export interface VoteResponseMessage extends Envelope {
   readonly type: 'vote-response';
@@ -98,7 +107,10 @@ export interface VoteResponseMessage extends Envelope {
   readonly commitTerm: number;
 }
 
-/** Asks whether the receiver would vote for the sender in `term`, before any member increases its term (thesis §9.6). */
+/**
+ * Asks whether the receiver would vote for the sender in `term`, before any member increases its term (thesis
+ * §9.6).
+ */
 export interface PreVoteMessage extends Envelope {
   readonly type: 'pre-vote';
   readonly lastIndex: number;
@@ -162,11 +174,12 @@ export type Message =
 export type MessageType = Message['type'];
 
 /**
- * Reports whether a message may only be sent once the state that it describes is on disk (RAFT-8). `Ready` lists such messages separately.
+ * Reports whether a message may only be sent once the state that it describes is on disk (RAFT-8). `Ready`
+ * lists such messages separately.
  *
- * Vote requests also wait for the disk, although the Raft paper does not require it. Otherwise, a candidate could crash before its term and
- * log are durable, and campaign again in the same term with a shorter log. It could then win with votes that were granted on the basis of
- * the longer log that it lost.
+ * Vote requests also wait for the disk, although the Raft paper does not require it. Otherwise, a candidate
+ * could crash before its term and log are durable, and campaign again in the same term with a shorter log. It
+ * could then win with votes that were granted on the basis of the longer log that it lost.
  */
 export function mustWaitForWrite(message: Message): boolean {
   switch (message.type) {

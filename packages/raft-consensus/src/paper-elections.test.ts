@@ -1,5 +1,6 @@
 /**
- * Tests the election rules in the Raft paper (§5.1, §5.2, §5.4.1), and the rules for pre-votes (§9.6) and leases (§6.2) in the Raft thesis.
+ * Tests the election rules in the Raft paper (§5.1, §5.2, §5.4.1), and the rules for pre-votes (§9.6) and
+ * leases (§6.2) in the Raft thesis.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

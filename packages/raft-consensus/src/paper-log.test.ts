@@ -1,4 +1,7 @@
-/** Tests the rules of the Raft paper for the log (§5.3, §5.4.2), membership (§6), compaction (§7) and reads (§8; thesis §6.4). */
+/**
+ * Tests the rules of the Raft paper for the log (§5.3, §5.4.2), membership (§6), compaction (§7) and reads
+ * (§8; thesis §6.4).
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { confChange, confOf, encodeConfChange, mustWaitForWrite, type Role } from './index.ts';

@@ -12,7 +12,10 @@ export interface InflightLimits {
   readonly bytesMax: number;
 }
 
-/** The in-flight appends to a replicating member, oldest first. The queue is an array whose consumed prefix is dropped periodically. */
+/**
+ * The in-flight appends to a replicating member, oldest first. The queue is an array whose consumed prefix is
+ * dropped periodically.
+ */
 export class Inflights {
   readonly #limits: InflightLimits;
   #queue: { lastIndex: number; bytes: number }[] = [];
@@ -28,8 +31,8 @@ export class Inflights {
   }
 
   /**
-   * Reports whether the window is full. The last append may exceed the byte limit, because the limit is checked before sending and appends
-   * are not split.
+   * Reports whether the window is full. The last append may exceed the byte limit, because the limit is
+   * checked before sending and appends are not split.
    */
   isFull(): boolean {
     return this.count >= this.#limits.messagesMax || this.#bytes >= this.#limits.bytesMax;
@@ -140,8 +143,8 @@ export class Progress {
   }
 
   /**
-   * Lowers `next` after the member rejected the append that follows index `rejected`. `hint` is where the logs may match. Returns false if
-   * the response is outdated.
+   * Lowers `next` after the member rejected the append that follows index `rejected`. `hint` is where the
+   * logs may match. Returns false if the response is outdated.
    */
   decreaseNext(rejected: number, hint: number): boolean {
     if (this.state === 'replicate') {

@@ -9,7 +9,10 @@ const IDS = ['a', 'b', 'c', 'd', 'e', 'f', 'g'];
 const someIds = (minLength: number): fc.Arbitrary<string[]> => fc.subarray(IDS, { minLength });
 const halves = fc.record({ voters: someIds(1), votersOutgoing: someIds(0) });
 
-/** A reference implementation: returns the greatest index that a majority in each half of the configuration has reached. */
+/**
+ * A reference implementation: returns the greatest index that a majority in each half of the configuration
+ * has reached.
+ */
 function naiveIndex(conf: { voters: string[]; votersOutgoing: string[] }, at: Map<string, number>): number {
   for (let index = 20; index > 0; index--) {
     const isReached = [conf.voters, conf.votersOutgoing]
@@ -20,7 +23,10 @@ function naiveIndex(conf: { voters: string[]; votersOutgoing: string[] }, at: Ma
   return 0;
 }
 
-/** A reference implementation of the vote result, which is final only if the remaining voters cannot change it. */
+/**
+ * A reference implementation of the vote result, which is final only if the remaining voters cannot change
+ * it.
+ */
 function naiveVote(
   conf: { voters: string[]; votersOutgoing: string[] },
   votes: Map<string, boolean>,

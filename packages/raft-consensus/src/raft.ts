@@ -47,7 +47,10 @@ export class Raft {
   readonly #core: Core;
   readonly #readies: Readies;
 
-  /** Throws `RangeError` for invalid options, and `RaftInvariantError` if the stored state violates an invariant. */
+  /**
+   * Throws `RangeError` for invalid options, and `RaftInvariantError` if the stored state violates an
+   * invariant.
+   */
   constructor(options: RaftOptions, initial: InitialState, random: Random) {
     this.#core = new Core(raftConfig(options), initial, random);
     this.#readies = new Readies(this.#core, initial.hardState);
@@ -61,8 +64,8 @@ export class Raft {
     return this.#core.config;
   }
 
-  // These getters are called for every request. `status()` returns the same values, but also builds the progress of all members on each
-  // call.
+  // These getters are called for every request. `status()` returns the same values, but also builds the
+  // progress of all members on each call.
   get term(): number {
     return this.#core.term;
   }
@@ -82,7 +85,10 @@ export class Raft {
     else tickElection(this.#core);
   }
 
-  /** Handles a message from another member. Messages may be reordered or duplicated, and those for other nodes are ignored. */
+  /**
+   * Handles a message from another member. Messages may be reordered or duplicated, and those for other nodes
+   * are ignored.
+   */
   step(message: Message): void {
     const core = this.#core;
     if (message.to !== core.id) return;
@@ -102,18 +108,23 @@ export class Raft {
     return propose(this.#core, 'normal', data);
   }
 
-  /** Proposes a configuration change. Only one may be pending, so further changes are rejected until it is applied. */
+  /**
+   * Proposes a configuration change. Only one may be pending, so further changes are rejected until it is
+   * applied.
+   */
   proposeConfChange(change: ConfChange): ProposalOutcome {
     return propose(this.#core, 'conf-change', encodeConfChange(change));
   }
 
   /**
-   * Call this for each committed `conf-change` entry, before advancing its Ready. Returns the new configuration. An application can reject
-   * a committed change by skipping the call, provided that all members do the same.
+   * Call this for each committed `conf-change` entry, before advancing its Ready. Returns the new
+   * configuration. An application can reject a committed change by skipping the call, provided that all
+   * members do the same.
    */
   applyConfChange(entry: Entry): ConfState {
     const core = this.#core;
-    // A snapshot may have arrived while this entry was being applied. In that case, keep the snapshot's configuration, which is newer.
+    // A snapshot may have arrived while this entry was being applied. In that case, keep the snapshot's
+    // configuration, which is newer.
     if (entry.index <= core.log.snapshotIndex) return core.conf;
     core.conf = nextConf(core.conf, decodeConfChange(entry.data));
     if (core.role === 'leader') confChanged(core);
@@ -134,7 +145,10 @@ export class Raft {
     tryCampaign(this.#core, this.#core.config.preVote ? 'pre-vote' : 'election');
   }
 
-  /** Asks the leader to transfer leadership to `to`. Works on any member. The transfer is aborted after an election timeout. */
+  /**
+   * Asks the leader to transfer leadership to `to`. Works on any member. The transfer is aborted after an
+   * election timeout.
+   */
   transferLeadership(to: NodeId): void {
     const core = this.#core;
     if (core.role === 'leader') return startTransfer(core, to);
@@ -143,8 +157,9 @@ export class Raft {
   }
 
   /**
-   * Tells a follower that its leader is gone, for example because its connection was reset. The follower can then grant votes and pre-votes
-   * immediately. Its term and vote do not change. Has no effect with lease reads.
+   * Tells a follower that its leader is gone, for example because its connection was reset. The follower can
+   * then grant votes and pre-votes immediately. Its term and vote do not change. Has no effect with lease
+   * reads.
    */
   forgetLeader(): void {
     const core = this.#core;
@@ -152,8 +167,8 @@ export class Raft {
   }
 
   /**
-   * Reports that recent messages to `id` were probably lost. The leader then probes that member's log before it resumes streaming entries
-   * to it.
+   * Reports that recent messages to `id` were probably lost. The leader then probes that member's log before
+   * it resumes streaming entries to it.
    */
   reportUnreachable(id: NodeId): void {
     const progress = this.#core.leading?.progress.get(id);
@@ -166,8 +181,9 @@ export class Raft {
     if (progress?.state !== 'snapshot') return;
     if (!ok) progress.pendingSnapshot = 0;
     progress.becomeProbe();
-    // Pause replication to this member. If the snapshot was delivered, replication resumes when the member acknowledges it. If delivery
-    // failed, the snapshot is not sent again until a message arrives from the member.
+    // Pause replication to this member. If the snapshot was delivered, replication resumes when the member
+    // acknowledges it. If delivery failed, the snapshot is not sent again until a message arrives from the
+    // member.
     progress.pause();
   }
 
@@ -188,7 +204,10 @@ export class Raft {
     return this.#readies.take();
   }
 
-  /** Reports that the data in this `Ready` has been durably written. Calling this method is optional, because `advance` implies it. */
+  /**
+   * Reports that the data in this `Ready` has been durably written. Calling this method is optional, because
+   * `advance` implies it.
+   */
   persisted(ready: Ready): void {
     this.#readies.persisted(ready);
   }
@@ -235,16 +254,17 @@ export class Raft {
 }
 
 /**
- * Handles a message from a later term, and reports whether to process it further. Normally, the member becomes a follower in that term
- * (Raft §5.1). The exceptions are pre-vote requests, granted pre-votes, and vote requests that arrive during the leader's lease.
+ * Handles a message from a later term, and reports whether to process it further. Normally, the member
+ * becomes a follower in that term (Raft §5.1). The exceptions are pre-vote requests, granted pre-votes, and
+ * vote requests that arrive during the leader's lease.
  */
 function acceptsLaterTerm(core: Core, message: Message): boolean {
   switch (message.type) {
     case 'pre-vote':
       return !refusesWithinLease(core, message);
     case 'pre-vote-response':
-      // Only a rejection makes this member a follower, because it carries the voter's actual, later term. A granted pre-vote only repeats
-      // the term that this member proposed, which no member has entered yet.
+      // Only a rejection makes this member a follower, because it carries the voter's actual, later term. A
+      // granted pre-vote only repeats the term that this member proposed, which no member has entered yet.
       if (!message.granted) core.becomeFollower(message.term, undefined);
       return true;
     case 'vote':
@@ -265,13 +285,14 @@ function acceptsLaterTerm(core: Core, message: Message): boolean {
 }
 
 /**
- * Handles a message from an earlier term. Its content is ignored, but some messages get a response, because the sender has to learn the
- * current term to catch up.
+ * Handles a message from an earlier term. Its content is ignored, but some messages get a response, because
+ * the sender has to learn the current term to catch up.
  */
 function answerStale(core: Core, message: Message): void {
   if (message.type === 'append' || message.type === 'heartbeat') {
-    // Respond so that the stale leader learns the current term and steps down. This is only needed with `checkQuorum` or `preVote`. Without
-    // them, this member's next election makes that leader step down anyway.
+    // Respond so that the stale leader learns the current term and steps down. This is only needed with
+    // `checkQuorum` or `preVote`. Without them, this member's next election makes that leader step down
+    // anyway.
     if (!core.config.checkQuorum && !core.config.preVote) return;
     acknowledge(core, message, 0);
   }

@@ -1,9 +1,9 @@
 /**
- * Implements linearizable reads without log entries (thesis §6.4). After a read arrives, a quorum must confirm that this member is still
- * the leader. The read may then see everything that is committed.
+ * Implements linearizable reads without log entries (thesis §6.4). After a read arrives, a quorum must
+ * confirm that this member is still the leader. The read may then see everything that is committed.
  *
- * Reads are collected until the next Ready, and one round of heartbeats then confirms them all. Rounds are numbered, so that a delayed
- * response to an old heartbeat can never confirm a newer read (RAFT-9).
+ * Reads are collected until the next Ready, and one round of heartbeats then confirms them all. Rounds are
+ * numbered, so that a delayed response to an old heartbeat can never confirm a newer read (RAFT-9).
  */
 import type { NodeId, ReadContext } from './types.ts';
 
@@ -49,7 +49,10 @@ export class ReadRounds {
     this.#waiting = [];
   }
 
-  /** Call this when a quorum has confirmed `round`. Removes and returns the reads of that round and of all earlier rounds. */
+  /**
+   * Call this when a quorum has confirmed `round`. Removes and returns the reads of that round and of all
+   * earlier rounds.
+   */
   confirm(round: number): ReadBatch[] {
     const open = this.#open.findIndex((batch) => batch.round > round);
     const confirmed = this.#open.splice(0, open === -1 ? this.#open.length : open);

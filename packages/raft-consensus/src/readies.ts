@@ -1,6 +1,6 @@
 /**
- * Collects effects into Readies, and processes the driver's acknowledgements in order (RAFT-12). Several Readies may be outstanding at
- * once. See `Ready` for what the driver must do.
+ * Collects effects into Readies, and processes the driver's acknowledgements in order (RAFT-12). Several
+ * Readies may be outstanding at once. See `Ready` for what the driver must do.
  */
 import { assert } from './assert.ts';
 import type { Core } from './core.ts';
@@ -16,7 +16,10 @@ interface Outstanding {
   readonly write: LogWrite;
   /** The term in which the member voted for itself, if this write persists that vote. Otherwise undefined. */
   readonly ownVoteTerm: number | undefined;
-  /** The applied index once `advance` has been called for this Ready. Undefined if the Ready has nothing to apply. */
+  /**
+   * The applied index once `advance` has been called for this Ready. Undefined if the Ready has nothing to
+   * apply.
+   */
   readonly appliedIndex: number | undefined;
 }
 
@@ -24,7 +27,10 @@ export class Readies {
   readonly #core: Core;
   #hardState: HardState;
   #softState: SoftState;
-  /** The outstanding Readies, in the order in which they were returned. The first `#written` of them are persisted. */
+  /**
+   * The outstanding Readies, in the order in which they were returned. The first `#written` of them are
+   * persisted.
+   */
   readonly #outstanding: Outstanding[] = [];
   #writtenCount = 0;
 
@@ -59,7 +65,8 @@ export class Readies {
     log.pendingSnapshot = undefined;
     const before = this.#hardState;
     const isVoteNew = core.term !== before.term || core.vote !== before.vote;
-    // All keys are always present, because V8 handles objects of the same shape much faster, and a Ready is created twice for each write.
+    // All keys are always present, because V8 handles objects of the same shape much faster, and a Ready is
+    // created twice for each write.
     const ready: Ready = {
       mustSync: isVoteNew || entries.length > 0 || snapshot !== undefined,
       softState: this.#isSoftStateNew() ? { role: core.role, leader: core.leader } : undefined,

@@ -15,8 +15,8 @@ export function progressLimits(core: Core): InflightLimits {
 }
 
 /**
- * Sends a member as many append messages as the in-flight limit allows. Then sends the commit index separately, unless one of those
- * messages included it.
+ * Sends a member as many append messages as the in-flight limit allows. Then sends the commit index
+ * separately, unless one of those messages included it.
  */
 export function sendAppends(core: Core, to: NodeId, progress: Progress): void {
   while (sendAppend(core, to, progress, false)) {}
@@ -46,8 +46,8 @@ export function sendAppend(core: Core, to: NodeId, progress: Progress, evenIfEmp
 }
 
 /**
- * Sends the commit index, capped at the last entry that the member has acknowledged. The cap means that the member does not need to
- * respond. This saves two messages per write in a three-member cluster.
+ * Sends the commit index, capped at the last entry that the member has acknowledged. The cap means that the
+ * member does not need to respond. This saves two messages per write in a three-member cluster.
  */
 function sendCommit(core: Core, to: NodeId, progress: Progress): void {
   const commit = Math.min(core.log.commit, progress.match);
@@ -57,8 +57,8 @@ function sendCommit(core: Core, to: NodeId, progress: Progress): void {
 }
 
 /**
- * Sends a heartbeat to each member that needs one. A member needs one if no append was sent to it since the last heartbeat, or if it has
- * not yet confirmed the current read round.
+ * Sends a heartbeat to each member that needs one. A member needs one if no append was sent to it since the
+ * last heartbeat, or if it has not yet confirmed the current read round.
  */
 export function sendHeartbeats(core: Core, leading: Leadership): void {
   for (const [to, progress] of leading.progress) {
@@ -75,14 +75,15 @@ function bytesOf(entries: readonly Entry[]): number {
 }
 
 /**
- * Asks the driver to send a snapshot of the applied state to the member `to`. Snapshots are expensive, so none is sent to an unresponsive
- * member.
+ * Asks the driver to send a snapshot of the applied state to the member `to`. Snapshots are expensive, so
+ * none is sent to an unresponsive member.
  */
 function sendSnapshot(core: Core, to: NodeId, progress: Progress): boolean {
   const { log } = core;
   const index = log.applied;
   const snapshotTerm = log.termAt(index);
-  // `snapshotTerm` is undefined if this leader has just restored a snapshot itself, and has no applied state to send yet.
+  // `snapshotTerm` is undefined if this leader has just restored a snapshot itself, and has no applied state
+  // to send yet.
   if (!progress.isRecentlyActive || snapshotTerm === undefined) return false;
   progress.becomeSnapshot(index);
   const metadata = { index, term: snapshotTerm, conf: core.appliedConf };
@@ -91,8 +92,9 @@ function sendSnapshot(core: Core, to: NodeId, progress: Progress): boolean {
 }
 
 /**
- * Sends a heartbeat to every member. The commit index in it is capped at the last entry that the member is known to have. It also carries
- * the current read-index round, which covers any earlier round whose heartbeats were lost.
+ * Sends a heartbeat to every member. The commit index in it is capped at the last entry that the member is
+ * known to have. It also carries the current read-index round, which covers any earlier round whose
+ * heartbeats were lost.
  */
 export function broadcastHeartbeat(core: Core, leading: Leadership): void {
   for (const [to, progress] of leading.progress) sendHeartbeat(core, leading, to, progress);
@@ -107,8 +109,8 @@ function sendHeartbeat(core: Core, leading: Leadership, to: NodeId, progress: Pr
 }
 
 /**
- * Keeps a `Progress` for each member of the current configuration. Replication to a new member starts at index `next`, and the `Progress`
- * of a removed member is dropped.
+ * Keeps a `Progress` for each member of the current configuration. Replication to a new member starts at
+ * index `next`, and the `Progress` of a removed member is dropped.
  */
 export function trackMembers(core: Core, leading: Leadership, next: number, isActive: boolean): void {
   const members = new Set(membersOf(core.conf)).add(core.id);

@@ -25,6 +25,7 @@ test(`${held} on faulty networks, and the cluster converges once the network hea
       throw new Error(`seed ${seed} failed: ${String(error)}\nreplay: ${replay}`, { cause: error });
     }
   }
-  // Check that entries were applied, because the invariants hold trivially on a network too faulty for any progress.
+  // Check that entries were applied, because the invariants hold trivially on a network too faulty for any
+  // progress.
   assert.ok(applied > count * 10, `only ${applied} entries were applied in ${count} runs`);
 });

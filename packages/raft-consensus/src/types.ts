@@ -17,7 +17,10 @@ export type Role = 'follower' | 'pre-candidate' | 'candidate' | 'leader';
 
 export type EntryType = 'normal' | 'conf-change';
 
-/** One entry of the replicated log. A new leader's first entry is `normal` with empty data, and must be applied as a no-op. */
+/**
+ * One entry of the replicated log. A new leader's first entry is `normal` with empty data, and must be
+ * applied as a no-op.
+ */
 export interface Entry {
   readonly term: number;
   readonly index: number;
@@ -34,16 +37,20 @@ export interface HardState {
 
 export const emptyHardState: HardState = { term: 0, vote: undefined, commit: 0 };
 
-/** The state that may be lost in a crash. It is reported when it changes, for logs, metrics and waiting clients. */
+/**
+ * The state that may be lost in a crash. It is reported when it changes, for logs, metrics and waiting
+ * clients.
+ */
 export interface SoftState {
   readonly role: Role;
   readonly leader: NodeId | undefined;
 }
 
 /**
- * The members of the cluster. `votersOutgoing` is empty except in a joint configuration (Raft §6), where every decision needs a majority of
- * both `voters` and `votersOutgoing`. `learnersNext` lists the outgoing voters that become learners when the joint configuration ends. If
- * `autoLeave` is set, the leader ends the joint configuration automatically.
+ * The members of the cluster. `votersOutgoing` is empty except in a joint configuration (Raft §6), where
+ * every decision needs a majority of both `voters` and `votersOutgoing`. `learnersNext` lists the outgoing
+ * voters that become learners when the joint configuration ends. If `autoLeave` is set, the leader ends the
+ * joint configuration automatically.
  */
 export interface ConfState {
   readonly voters: readonly NodeId[];
@@ -66,8 +73,8 @@ export interface SnapshotMetadata {
 }
 
 /**
- * A snapshot of the state machine. `data` is defined by the application, and is absent if the state is transferred outside of Raft's
- * messages.
+ * A snapshot of the state machine. `data` is defined by the application, and is absent if the state is
+ * transferred outside of Raft's messages.
  */
 export interface Snapshot {
   readonly metadata: SnapshotMetadata;
@@ -88,7 +95,8 @@ export interface ReadState {
  * - `transferring`: the leader is transferring leadership and accepts no proposals
  * - `too-large`: beyond `entryBytesMax`
  * - `too-many-uncommitted`: beyond `uncommittedBytesMax`; try again when something has been committed
- * - `conf-change-pending`: an earlier configuration change (or an entry that a new leader inherited) is not applied yet
+ * - `conf-change-pending`: an earlier configuration change (or an entry that a new leader inherited) is not
+ *   applied yet
  * - `conf-change-refused`: the change is invalid for the configuration, see `nextConf`
  */
 export type ProposalOutcome =
@@ -102,7 +110,10 @@ export type ProposalOutcome =
   | 'conf-change-pending'
   | 'conf-change-refused';
 
-/** An `accepted` read gets a `ReadState`, unless the leader or a message is lost. In that case, the caller must retry. */
+/**
+ * An `accepted` read gets a `ReadState`, unless the leader or a message is lost. In that case, the caller
+ * must retry.
+ */
 export type ReadOutcome = 'accepted' | 'no-leader' | 'too-many-pending';
 
 /**
@@ -142,12 +153,17 @@ export interface Status {
   readonly progress: Readonly<Record<NodeId, ProgressStatus>>;
 }
 
-/** The state that was on disk when the node started. A new member starts with `emptyHardState`, no entries, and the agreed `conf`. */
+/**
+ * The state that was on disk when the node started. A new member starts with `emptyHardState`, no entries,
+ * and the agreed `conf`.
+ */
 export interface InitialState {
   readonly hardState: HardState;
   /** The cluster configuration as of the log index `applied`. */
   readonly conf: ConfState;
-  /** The index of the last entry that the application has already applied. Defaults to the snapshot's index. */
+  /**
+   * The index of the last entry that the application has already applied. Defaults to the snapshot's index.
+   */
   readonly applied?: number;
   readonly log: {
     /** The index and term of the last compacted entry. Both are 0 if the log has never been compacted. */

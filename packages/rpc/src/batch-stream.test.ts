@@ -13,8 +13,8 @@ const LONG_MS = 60_000;
 const service = loadProto('kubelab-api').service(KUBE_API_SERVICE);
 
 /**
- * Starts a server that responds with the text that `handle` returns, and connects to it. If the server accepts batches, resolves once calls
- * are batched.
+ * Starts a server that responds with the text that `handle` returns, and connects to it. If the server
+ * accepts batches, resolves once calls are batched.
  */
 async function connect(
   t: TestContext,

@@ -5,8 +5,8 @@ import { type BatchRequest, type BatchResponse, batchService } from './batch.ts'
 import { inPlainWords, REFUSED, RpcError, StatusCode, TIMED_OUT, UnsentError } from './status.ts';
 
 /**
- * The maximum size of a batched request. A larger request gets its own stream, so that it does not delay other calls, such as a Lease
- * renewal.
+ * The maximum size of a batched request. A larger request gets its own stream, so that it does not delay
+ * other calls, such as a Lease renewal.
  */
 export const BATCHED_BYTES_MAX = 16 * 1024;
 /** Limits the calls per message, so that a message stays below any server's size limit. */
@@ -70,20 +70,21 @@ export class BatchStream {
     this.isOpen = false;
     this.#isClosed = true;
     if (this.#waiting.size > 0) return;
-    // Defer the cancellation, because grpc-js leaves a call's stream open if the call is cancelled in the event loop iteration in which it
-    // started.
+    // Defer the cancellation, because grpc-js leaves a call's stream open if the call is cancelled in the
+    // event loop iteration in which it started.
     setImmediate(() => this.#stream.cancel());
   }
 
   /**
-   * Writes the queued calls to the stream. grpc-js sends one message per event loop iteration, so all calls that start in the meantime are
-   * batched into the next message.
+   * Writes the queued calls to the stream. grpc-js sends one message per event loop iteration, so all calls
+   * that start in the meantime are batched into the next message.
    */
   readonly #write = (): void => {
     this.#isWriting = this.#unwritten.size > 0 || this.#expired.length > 0;
     if (!this.#isWriting) return;
     if (this.#expired.length > 0) this.#stream.write({ expired: this.#expired.splice(0) });
-    // Keep calls in the queue while the stream is full, so that a call that times out while waiting is never sent.
+    // Keep calls in the queue while the stream is full, so that a call that times out while waiting is never
+    // sent.
     while (this.#unwritten.size > 0 && !this.#stream.writableNeedDrain) {
       const calls = this.#unwritten.values().take(CALLS_PER_MESSAGE_MAX).toArray();
       for (const { id } of calls) this.#unwritten.delete(id);

@@ -44,7 +44,10 @@ async function relayTo(t: TestContext, port: number) {
   return { url, drop, hang: () => sockets.forEach((socket) => socket.unpipe()) };
 }
 
-/** Returns an error validator that checks the status code, and whether the error is an UnsentError (no server has received the call). */
+/**
+ * Returns an error validator that checks the status code, and whether the error is an UnsentError (no server
+ * has received the call).
+ */
 function failure(code: number, isUnsent: boolean) {
   return (error: unknown) => {
     assert.ok(error instanceof RpcError);

@@ -16,7 +16,10 @@ export interface UnaryOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Emits `data` for each response, and `end` after the last one. If the call fails or is cancelled, `error` is emitted before `end`. */
+/**
+ * Emits `data` for each response, and `end` after the last one. If the call fails or is cancelled, `error` is
+ * emitted before `end`.
+ */
 export type AnswerStream<Res> = { read(size?: number): Res | null; cancel(): void } & Readable;
 export type CallStream<Req, Res> = { write(message: Req): boolean } & AnswerStream<Res> & Duplex;
 
@@ -69,8 +72,8 @@ export class Channel {
   }
 
   /**
-   * Like `unary`, but meant for frequent calls with small responses. To save CPU, these calls share one stream if the server supports
-   * batching.
+   * Like `unary`, but meant for frequent calls with small responses. To save CPU, these calls share one
+   * stream if the server supports batching.
    */
   async batched<Res>(
     service: ServiceDefinition,
@@ -100,8 +103,8 @@ export class Channel {
   }
 
   /**
-   * Opens a bidirectional stream. It differs from a grpc-js stream in two ways: an `RpcError` is only emitted after all messages, and
-   * destroying the stream cancels the call.
+   * Opens a bidirectional stream. It differs from a grpc-js stream in two ways: an `RpcError` is only emitted
+   * after all messages, and destroying the stream cancels the call.
    */
   bidi<Req, Res>(service: ServiceDefinition, rpc: string, options: UnaryOptions = {}): CallStream<Req, Res> {
     const { path, requestSerialize, responseDeserialize } = must(service[rpc], rpc);
@@ -133,7 +136,8 @@ export class Channel {
       // Drain the buffered messages. Each `read()` emits a `data` event.
       while (call.read() !== null);
       messages.push(null);
-      // Emit the error instead of destroying the stream, which would drop the messages that have not been read yet.
+      // Emit the error instead of destroying the stream, which would drop the messages that have not been
+      // read yet.
       if (failure !== undefined && !messages.destroyed) messages.emit('error', failure);
     });
     return Object.assign(messages, { cancel: () => cancelCall(call) });
@@ -184,8 +188,8 @@ function deadlineOf({ timeoutMs }: UnaryOptions): CallOptions {
 }
 
 /**
- * Cancels the call now and again in the next event loop iteration. grpc-js leaves the stream open if a call is started and cancelled in the
- * same iteration.
+ * Cancels the call now and again in the next event loop iteration. grpc-js leaves the stream open if a call
+ * is started and cancelled in the same iteration.
  */
 function cancelCall(call: { cancel(): void }): void {
   call.cancel();

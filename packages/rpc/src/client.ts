@@ -1,4 +1,7 @@
-/** Exports the gRPC clients. They have a separate entry point so that code that only needs the servers does not load grpc-js. */
+/**
+ * Exports the gRPC clients. They have a separate entry point so that code that only needs the servers does
+ * not load grpc-js.
+ */
 export { type CallStream, Channel } from './channel.ts';
 export { EtcdClient } from './etcd/client.ts';
 export type { EtcdClientOptions } from './etcd/endpoints.ts';

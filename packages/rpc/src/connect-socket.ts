@@ -5,7 +5,10 @@ import { lookupOnce } from '@kubelab/component-base/lookup';
 import { verifyingName } from '@kubelab/component-base/server-name';
 import { type ClientTls, hostPort, isSecure, pem } from './tls.ts';
 
-/** Opens a connection to the host of `url`, or to the socket `unix:///path`. With TLS, `protocol` is offered by ALPN. */
+/**
+ * Opens a connection to the host of `url`, or to the socket `unix:///path`. With TLS, `protocol` is offered
+ * by ALPN.
+ */
 export function connectSocket(url: string, tls: ClientTls | undefined, protocol: string): net.Socket {
   if (!isSecure(url)) return net.connect(socketOptions(url));
   return nodeTls.connect({ ...socketOptions(url), ...tlsOptions(url, tls, protocol) });
@@ -44,7 +47,9 @@ function hostOf(url: string): string {
   return new URL(url).hostname.replace(/^\[(.*)\]$/, '$1');
 }
 
-/** Caches the TLS context, because parsing certificates and keys costs more than a failed connection attempt. */
+/**
+ * Caches the TLS context, because parsing certificates and keys costs more than a failed connection attempt.
+ */
 const contextOf = oncePer((tls: ClientTls) =>
   nodeTls.createSecureContext({ ca: pem(tls.ca), cert: pem(tls.cert), key: pem(tls.key) }),
 );

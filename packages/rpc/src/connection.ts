@@ -5,16 +5,17 @@ import { inPlainWords, REFUSED, RpcError, rpcErrorFrom, StatusCode, UnsentError 
 
 const CONNECT_TIMEOUT_MS = 20_000;
 /**
- * How long a call waits for a connection if the previous connection attempt failed. When this time is up, the call fails, but the current
- * connection attempt continues.
+ * How long a call waits for a connection if the previous connection attempt failed. When this time is up, the
+ * call fails, but the current connection attempt continues.
  */
 const RETRY_WAIT_MS = 250;
 
 const CLOSED = 'Channel closed before call started';
 
 /**
- * Wraps a grpc-js client that makes only one connection attempt. The automatic reconnection of grpc-js is not used, because it rejects
- * calls during its backoff even if the server is back, and because its errors do not say whether a call was sent.
+ * Wraps a grpc-js client that makes only one connection attempt. The automatic reconnection of grpc-js is not
+ * used, because it rejects calls during its backoff even if the server is back, and because its errors do not
+ * say whether a call was sent.
  */
 export class Connection {
   readonly client: Client;
@@ -42,8 +43,8 @@ export class Connection {
   }
 
   /**
-   * Returns the stream for batched calls, or undefined until the server has confirmed that stream. The first call after the connection is
-   * established opens the stream.
+   * Returns the stream for batched calls, or undefined until the server has confirmed that stream. The first
+   * call after the connection is established opens the stream.
    */
   batches(): BatchStream | undefined {
     if (!this.isReady) return undefined;
@@ -56,14 +57,17 @@ export class Connection {
     if (this.#hasConnected) return;
     this.#waiting.add(call);
     if (this.failure === undefined) return;
-    // Defer the rejection to the next event loop iteration, to work around a grpc-js quirk. If a call is started and cancelled in the same
-    // iteration, grpc-js reports it as cancelled but still sends it once connected.
+    // Defer the rejection to the next event loop iteration, to work around a grpc-js quirk. If a call is
+    // started and cancelled in the same iteration, grpc-js reports it as cancelled but still sends it once
+    // connected.
     setImmediate(() => {
       if (this.failure !== undefined) this.#rejectWaiting(this.failure);
     });
   }
 
-  /** Converts the error of a call. The result is an `UnsentError` if the server cannot have received the call. */
+  /**
+   * Converts the error of a call. The result is an `UnsentError` if the server cannot have received the call.
+   */
   errorOf(call: Call, error: ServiceError): RpcError {
     const { code, details } = rpcErrorFrom(error);
     const rejection = this.#rejected.get(call);

@@ -22,12 +22,18 @@ export interface ChannelOptions {
 
 const KEEPALIVE_TIME_MS = 10_000;
 const KEEPALIVE_TIMEOUT_MS = 10_000;
-/** The flow-control window size. With HTTP/2's default of 64 KiB, a large response would take one round trip per 64 KiB. */
+/**
+ * The flow-control window size. With HTTP/2's default of 64 KiB, a large response would take one round trip
+ * per 64 KiB.
+ */
 const WINDOW_BYTES = 8 * 1024 * 1024;
 const SCHEME = 'kubelab';
 const ADDRESS_OPTION = 'kubelab.address';
 
-/** Creates a grpc-js client. Aborting `signal` destroys its socket, because grpc-js cannot abort a TCP or TLS handshake. */
+/**
+ * Creates a grpc-js client. Aborting `signal` destroys its socket, because grpc-js cannot abort a TCP or TLS
+ * handshake.
+ */
 export function grpcJsClient(url: string, options: ChannelOptions, signal: AbortSignal): Client {
   const { tls, keepaliveTimeMs = KEEPALIVE_TIME_MS, keepaliveTimeoutMs = KEEPALIVE_TIMEOUT_MS } = options;
   experimental.registerResolver(SCHEME, PassthroughResolver);
@@ -37,8 +43,8 @@ export function grpcJsClient(url: string, options: ChannelOptions, signal: Abort
     {
       [ADDRESS_OPTION]: {
         ...socketOptions(url),
-        // grpc-js retries a failed attempt once even after it is closed. With an aborted signal, `net.connect`
-        // reports an error but still connects, and nothing would close that socket.
+        // grpc-js retries a failed attempt once even after it is closed. With an aborted signal,
+        // `net.connect` reports an error but still connects, and nothing would close that socket.
         get signal() {
           signal.throwIfAborted();
           return signal;
@@ -58,8 +64,8 @@ export function grpcJsClient(url: string, options: ChannelOptions, signal: Abort
 }
 
 /**
- * A resolver that does no DNS lookup. It passes the address through to `net.connect`, which resolves the host name with the process's
- * shared lookup.
+ * A resolver that does no DNS lookup. It passes the address through to `net.connect`, which resolves the host
+ * name with the process's shared lookup.
  */
 class PassthroughResolver implements experimental.Resolver {
   #report: (() => void) | undefined;
@@ -91,8 +97,8 @@ class PassthroughResolver implements experimental.Resolver {
 }
 
 /**
- * TLS credentials that use the latest certificates for each new connection, which `credentials.createSsl` does not do. They never send an
- * IP address as the SNI server name, because Node.js has deprecated that.
+ * TLS credentials that use the latest certificates for each new connection, which `credentials.createSsl`
+ * does not do. They never send an IP address as the SNI server name, because Node.js has deprecated that.
  */
 class CurrentCredentials extends ChannelCredentials {
   readonly #url: string;

@@ -23,7 +23,10 @@ export interface KubeApiClient {
   readonly url: string;
   /** Sends a request. Rejects with `RpcError` only if the API server did not respond. */
   call(request: Init<CallRequest>, options?: KubeApiCallOptions): Promise<CallResponse>;
-  /** Opens one stream for all of a component's watches. It emits 'data', and finally 'error' or 'end'. `cancel()` closes it. */
+  /**
+   * Opens one stream for all of a component's watches. It emits 'data', and finally 'error' or 'end'.
+   * `cancel()` closes it.
+   */
   watch(options?: Pick<KubeApiCallOptions, 'authorization'>): KubeWatchCall;
   close(): void;
 }

@@ -15,7 +15,10 @@ export interface MethodDefinition {
   readonly requestDeserialize: (bytes: Buffer) => unknown;
   readonly responseSerialize: (message: unknown) => Buffer;
   readonly responseDeserialize: (bytes: Uint8Array) => unknown;
-  /** Serializes a response directly into a gRPC frame, which avoids one copy of the message. Only kubelab's own codecs provide this. */
+  /**
+   * Serializes a response directly into a gRPC frame, which avoids one copy of the message. Only kubelab's
+   * own codecs provide this.
+   */
   readonly responseFrame?: (message: unknown) => Buffer;
 }
 
@@ -26,7 +29,10 @@ export type ServiceDefinition = Readonly<Record<string, MethodDefinition>>;
 export interface Proto {
   /** Returns the codec for a fully qualified message name, such as `mvccpb.KeyValue`. */
   message<T>(name: string): Codec<T>;
-  /** Returns the definition needed to serve or call a service. `name` is fully qualified, such as `etcdserverpb.KV`. */
+  /**
+   * Returns the definition needed to serve or call a service. `name` is fully qualified, such as
+   * `etcdserverpb.KV`.
+   */
   service(name: string): ServiceDefinition;
 }
 
@@ -50,7 +56,10 @@ export function loadProto(name: string): Proto {
   return proto;
 }
 
-/** Loads a proto file into a separate protobufjs `Root`, keeping the original field names (`range_end` instead of `rangeEnd`). */
+/**
+ * Loads a proto file into a separate protobufjs `Root`, keeping the original field names (`range_end` instead
+ * of `rangeEnd`).
+ */
 export function loadRoot(name: string): protobuf.Root {
   const own = newRoot().loadSync(`${name}.proto`, { keepCase: true });
   own.resolveAll();

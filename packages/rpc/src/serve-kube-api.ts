@@ -13,7 +13,10 @@ import type { Init } from './wire.ts';
 export type KubeWatchStream = ServerStream<WatchRequest, Init<WatchResponse>>;
 
 export interface KubeApiHandlers {
-  /** Handles one API request. API errors are returned in a normal response; the RPC itself only fails if this method throws. */
+  /**
+   * Handles one API request. API errors are returned in a normal response; the RPC itself only fails if this
+   * method throws.
+   */
   call(request: CallRequest, call: CallInfo): Promise<CallResponse>;
   /** Serves a watch stream. Resolves when the stream should end. */
   watch(stream: KubeWatchStream): Promise<void>;

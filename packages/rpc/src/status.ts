@@ -45,14 +45,19 @@ export const REFUSED = 'Stream refused by server';
 /** Its text for the same case, if the request was still being written. */
 const REFUSED_WRITE = 'Write error: Stream closed with error code NGHTTP2_REFUSED_STREAM';
 
-/** Reports whether `error` is an `RpcError` with one of the given statuses, or with any status if none are given. */
+/**
+ * Reports whether `error` is an `RpcError` with one of the given statuses, or with any status if none are
+ * given.
+ */
 export function isRpcError(error: unknown, ...names: StatusName[]): error is RpcError {
   return (
     error instanceof RpcError && (names.length === 0 || names.some((name) => StatusCode[name] === error.code))
   );
 }
 
-/** Returns the name of a status code, such as `UNAVAILABLE` for 14. An unknown code is formatted as a number. */
+/**
+ * Returns the name of a status code, such as `UNAVAILABLE` for 14. An unknown code is formatted as a number.
+ */
 export function statusName(code: number): string {
   return Object.entries(StatusCode).find(([, known]) => known === code)?.[0] ?? String(code);
 }

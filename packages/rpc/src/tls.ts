@@ -1,7 +1,10 @@
 import type { X509Certificate } from 'node:crypto';
 import type { SecureVersion } from 'node:tls';
 
-/** Client TLS settings, with PEM data as text or bytes. Omit `cert` and `key` if there is no client certificate. */
+/**
+ * Client TLS settings, with PEM data as text or bytes. Omit `cert` and `key` if there is no client
+ * certificate.
+ */
 export interface ClientTls {
   readonly ca: string | Uint8Array;
   readonly cert?: string | Uint8Array;
@@ -10,13 +13,16 @@ export interface ClientTls {
   readonly serverName?: string;
   /** Accepts any certificate, for servers with self-signed ones. */
   readonly skipVerify?: boolean;
-  /** Called before each connection to get the current certificates. Must return the same object as long as they have not changed. */
+  /**
+   * Called before each connection to get the current certificates. Must return the same object as long as
+   * they have not changed.
+   */
   readonly current?: () => ClientTls;
 }
 
 /**
- * Server TLS settings, with PEM data. If `clientCa` is set, the server requests and verifies client certificates. `requireClientCert`
- * rejects clients that present none.
+ * Server TLS settings, with PEM data. If `clientCa` is set, the server requests and verifies client
+ * certificates. `requireClientCert` rejects clients that present none.
  */
 export interface ServerTls {
   readonly cert: string | Uint8Array;
@@ -31,10 +37,14 @@ export interface ServerTls {
   readonly minVersion?: SecureVersion;
   readonly maxVersion?: SecureVersion;
   /**
-   * An additional check that runs after a client certificate has passed TLS verification. If it returns false, the client is disconnected.
+   * An additional check that runs after a client certificate has passed TLS verification. If it returns
+   * false, the client is disconnected.
    */
   readonly accepts?: ((certificate: X509Certificate) => boolean) | undefined;
-  /** Called before each handshake to get the current certificates. Must return the same object as long as they have not changed. */
+  /**
+   * Called before each handshake to get the current certificates. Must return the same object as long as they
+   * have not changed.
+   */
   readonly current?: () => ServerTls;
 }
 
@@ -44,7 +54,10 @@ export function isSecure(url: string): boolean {
   return SECURE_SCHEMES.has(new URL(url).protocol);
 }
 
-/** Converts `https://10.0.0.1:2379` to the listen address `10.0.0.1:2379`. A Unix socket path is returned unchanged. */
+/**
+ * Converts `https://10.0.0.1:2379` to the listen address `10.0.0.1:2379`. A Unix socket path is returned
+ * unchanged.
+ */
 export function hostPort(url: string): string {
   const { host, port, hostname, protocol } = new URL(url);
   if (protocol === 'unix:') return url;

@@ -1,14 +1,18 @@
 import protobuf from 'protobufjs';
 
 /**
- * A decoded 64-bit integer: a number if it is a safe integer, and a bigint otherwise. Each value has only one representation, so it can be
- * compared with `===` and used as a Map key. Revisions and indexes are always safe integers, but etcd's random IDs can be larger.
+ * A decoded 64-bit integer: a number if it is a safe integer, and a bigint otherwise. Each value has only one
+ * representation, so it can be compared with `===` and used as a Map key. Revisions and indexes are always
+ * safe integers, but etcd's random IDs can be larger.
  */
 export type Int64 = number | bigint;
 
 export const EMPTY_BYTES: Uint8Array = Buffer.alloc(0);
 
-/** Converts a 64-bit value to its canonical form: a number if it is a safe integer, and a bigint otherwise (RPC-1). */
+/**
+ * Converts a 64-bit value to its canonical form: a number if it is a safe integer, and a bigint otherwise
+ * (RPC-1).
+ */
 export function int64(value: bigint): Int64 {
   return value >= MIN_SAFE && value <= MAX_SAFE ? Number(value) : value;
 }
@@ -23,7 +27,8 @@ class WireReader extends protobuf.BufferReader {
   override discardUnknown = true;
 }
 
-// protobufjs declares `int64` and `uint64` as returning Long, but its generated decoders work with any return type.
+// protobufjs declares `int64` and `uint64` as returning Long, but its generated decoders work with any return
+// type.
 const readers = WireReader.prototype as unknown as { int64(): Int64; uint64(): Int64 };
 
 readers.uint64 = function readUint64(this: WireReader): Int64 {
@@ -61,7 +66,8 @@ class WireWriter extends protobuf.BufferWriter {
   }
 }
 
-// The protobufjs typings say that these methods take a Long, but the generated encoders pass them the field's value unchanged.
+// The protobufjs typings say that these methods take a Long, but the generated encoders pass them the field's
+// value unchanged.
 const longWriters = WireWriter.prototype as unknown as {
   int64(value: Int64): WireWriter;
   uint64(value: Int64): WireWriter;
@@ -80,13 +86,16 @@ longWriters.uint64 = longWriters.int64 = function writeInt64(this: WireWriter, v
   return this;
 };
 
-/** A process-wide writer, so that each message does not have to grow a new buffer. Sharing it is safe, because encoding is synchronous. */
+/**
+ * A process-wide writer, so that each message does not have to grow a new buffer. Sharing it is safe, because
+ * encoding is synchronous.
+ */
 let writer = new WireWriter();
 const WRITER_BYTES_MAX = 2 * 1024 * 1024;
 
 /**
- * A pre-encoded message. Encoders copy its bytes instead of writing its fields, which is several times faster. Its type must first be
- * registered with `acceptWireForm`.
+ * A pre-encoded message. Encoders copy its bytes instead of writing its fields, which is several times
+ * faster. Its type must first be registered with `acceptWireForm`.
  */
 export abstract class WireForm {
   abstract readonly wireLength: number;
@@ -94,7 +103,8 @@ export abstract class WireForm {
 }
 
 /**
- * Patches the encoder of this type so that it also accepts already encoded messages (`WireForm`), including ones nested in other messages.
+ * Patches the encoder of this type so that it also accepts already encoded messages (`WireForm`), including
+ * ones nested in other messages.
  */
 export function acceptWireForm(type: protobuf.Type): void {
   const encode = type.setup().encode.bind(type);
@@ -110,15 +120,15 @@ export function acceptWireForm(type: protobuf.Type): void {
 }
 
 /**
- * The codec of one message type. `decode` fills in every field (zero, empty, or `null` for an absent message). In `encode`, all fields are
- * optional.
+ * The codec of one message type. `decode` fills in every field (zero, empty, or `null` for an absent
+ * message). In `encode`, all fields are optional.
  */
 export interface Codec<T> {
   readonly name: string;
   readonly encode: (message: Init<T>) => Buffer;
   /**
-   * Encodes a message together with its gRPC prefix (a zero flag byte and the length). This avoids the copy that adding the prefix
-   * afterwards would need.
+   * Encodes a message together with its gRPC prefix (a zero flag byte and the length). This avoids the copy
+   * that adding the prefix afterwards would need.
    */
   readonly encodeFrame: (message: Init<T>) => Buffer;
   readonly decode: (bytes: Uint8Array) => T;
@@ -156,7 +166,9 @@ export function codecOf<T>(type: protobuf.Type): Codec<T> {
   };
 }
 
-/** Overrides protobufjs' defaults: 0 instead of a `Long` zero, and an empty buffer instead of an empty array. */
+/**
+ * Overrides protobufjs' defaults: 0 instead of a `Long` zero, and an empty buffer instead of an empty array.
+ */
 export function useWireDefaults(type: protobuf.Type): void {
   const prototype = type.ctor.prototype as Record<string, unknown>;
   for (const field of type.fieldsArray) {

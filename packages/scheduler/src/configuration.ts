@@ -7,8 +7,8 @@ export interface SchedulerConfiguration {
   readonly podInitialBackoffSeconds?: number;
   readonly podMaxBackoffSeconds?: number;
   /**
-   * The search for feasible nodes stops once it has found this percentage of the cluster's nodes. If 0, the percentage depends on the
-   * cluster's size.
+   * The search for feasible nodes stops once it has found this percentage of the cluster's nodes. If 0, the
+   * percentage depends on the cluster's size.
    */
   readonly percentageOfNodesToScore?: number;
 }
@@ -59,13 +59,19 @@ export interface ExtenderConfig {
   readonly httpTimeout?: string;
   /** If true, the extender caches the nodes, so only node names are sent. */
   readonly nodeCacheCapable?: boolean;
-  /** The extender is only called for pods that request one of these resources. If none are listed, it is called for all pods. */
+  /**
+   * The extender is only called for pods that request one of these resources. If none are listed, it is
+   * called for all pods.
+   */
   readonly managedResources?: readonly { readonly name: string; readonly ignoredByScheduler?: boolean }[];
   /** If true, pods are scheduled without the extender when it does not respond. */
   readonly ignorable?: boolean;
 }
 
-/** Describes the known fields of a configuration. `'any'` stands for any value, and `[x]` for a list whose items have the shape `x`. */
+/**
+ * Describes the known fields of a configuration. `'any'` stands for any value, and `[x]` for a list whose
+ * items have the shape `x`.
+ */
 export type Shape = 'any' | readonly [Shape] | { readonly [key: string]: Shape };
 
 const named = { name: 'any', weight: 'any' } as const;
@@ -118,12 +124,17 @@ const SHAPE: Shape = {
   ],
 };
 
-/** Returns the paths of the configured fields that upstream's scheduler supports but this scheduler ignores. */
+/**
+ * Returns the paths of the configured fields that upstream's scheduler supports but this scheduler ignores.
+ */
 export function ignoredFields(config: SchedulerConfiguration): string[] {
   return unknownFields(config, EFFECTIVE, '');
 }
 
-/** Returns the configuration of each profile, including the settings that the rest of the file makes for all profiles. */
+/**
+ * Returns the configuration of each profile, including the settings that the rest of the file makes for all
+ * profiles.
+ */
 export function profileConfigs(config: SchedulerConfiguration, defaultName: string): ProfileConfig[] {
   const { extenders = [], percentageOfNodesToScore = 0 } = config;
   const profiles: readonly ProfileConfig[] = config.profiles?.length
@@ -157,8 +168,8 @@ export async function readConfiguration(file: string): Promise<SchedulerConfigur
 }
 
 /**
- * Returns the paths of the fields in `value` that `shape` does not declare. Throws if a list or an object is expected but the value has
- * another type.
+ * Returns the paths of the fields in `value` that `shape` does not declare. Throws if a list or an object is
+ * expected but the value has another type.
  */
 export function unknownFields(value: unknown, shape: Shape, path: string): string[] {
   if (shape === 'any' || value === undefined || value === null) return [];

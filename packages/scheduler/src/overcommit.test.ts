@@ -1,4 +1,7 @@
-/** SCHED-5: whatever errors occur, the scheduler never places more on a node than fits, and never binds a pod twice. */
+/**
+ * SCHED-5: whatever errors occur, the scheduler never places more on a node than fits, and never binds a pod
+ * twice.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { cpuMillis, errors, isPodTerminal, Node, Pod } from '@kubelab/api';
@@ -44,7 +47,10 @@ const step: fc.Arbitrary<Step> = fc.oneof(
     arbitrary: fc.record({ do: fc.constant('wait' as const), ms: fc.integer({ min: 0, max: 3000 }) }),
   },
 );
-/** Generates the conditions for one binding request: its outcome, the request and response delays, and the watch lag. */
+/**
+ * Generates the conditions for one binding request: its outcome, the request and response delays, and the
+ * watch lag.
+ */
 const fate = fc.record({
   outcome: fc.constantFrom('arrives', 'arrives', 'arrives', 'refused', 'lost before', 'lost after'),
   thereMs: fc.integer({ min: 0, max: 200 }),

@@ -25,7 +25,10 @@ function scoresOf(
   return scorer?.normalize?.(raw) ?? raw;
 }
 
-/** Runs one filter plugin with the given arguments, and returns each node's rejection reasons, or undefined for a node that passes. */
+/**
+ * Runs one filter plugin with the given arguments, and returns each node's rejection reasons, or undefined
+ * for a node that passes.
+ */
 function reasonsOf(
   [name, args]: readonly [string, object],
   incoming: PodInfo,

@@ -49,7 +49,10 @@ interface PluginKind {
 const weights: Shape = [{ name: 'any', weight: 'any' }];
 const points: Shape = [{ utilization: 'any', score: 'any' }];
 
-/** The argument schema of each upstream plugin. If an entry has no `make` function, its arguments are accepted but ignored. */
+/**
+ * The argument schema of each upstream plugin. If an entry has no `make` function, its arguments are accepted
+ * but ignored.
+ */
 const KINDS: Readonly<Record<string, PluginKind>> = {
   NodeResourcesFit: {
     shape: {

@@ -5,7 +5,10 @@ import { PARTS } from './optional/parts.ts';
 import { configuredPlugins } from './plugin-args.ts';
 import { scores } from './scores/index.ts';
 
-/** The plugins that can be named in a configuration. Add your own to `filters/index.ts`, or pass another registry to `buildProfile`. */
+/**
+ * The plugins that can be named in a configuration. Add your own to `filters/index.ts`, or pass another
+ * registry to `buildProfile`.
+ */
 export interface PluginRegistry {
   readonly filters: readonly FilterPlugin[];
   readonly scores: readonly { readonly plugin: ScorePlugin; readonly weight: number }[];
@@ -20,7 +23,10 @@ export const defaultPlugins: PluginRegistry = {
 
 export const DEFAULT_SCHEDULER_NAME = 'default-scheduler';
 const PREEMPTION = 'DefaultPreemption';
-/** Upstream plugins whose behavior is built into this scheduler instead of being implemented as filter or score plugins. */
+/**
+ * Upstream plugins whose behavior is built into this scheduler instead of being implemented as filter or
+ * score plugins.
+ */
 const BUILT_IN = new Set([
   PREEMPTION,
   'PrioritySort',
@@ -31,7 +37,10 @@ const BUILT_IN = new Set([
   'PodGroupPodsCount',
 ]);
 
-/** Builds the profile for one scheduler name: the default plugins minus the disabled ones, plus the enabled ones in configuration order. */
+/**
+ * Builds the profile for one scheduler name: the default plugins minus the disabled ones, plus the enabled
+ * ones in configuration order.
+ */
 export function buildProfile(config: ProfileConfig = {}, registry: PluginRegistry = defaultPlugins): Profile {
   const known = new Set(
     [...registry.filters, ...registry.scores.map(({ plugin }) => plugin)].map(({ name }) => name),
@@ -42,7 +51,9 @@ export function buildProfile(config: ProfileConfig = {}, registry: PluginRegistr
         throw new Error(`unknown scheduler plugin "${name}"`);
     }
   }
-  /** Returns the plugin's settings, or undefined if it is disabled. An extension point overrides `multiPoint`. */
+  /**
+   * Returns the plugin's settings, or undefined if it is disabled. An extension point overrides `multiPoint`.
+   */
   const entryAt = (point: ExtensionPoint, name: string) => {
     for (const set of [config.plugins?.[point], config.plugins?.multiPoint]) {
       const entry = set?.enabled?.find((each) => each.name === name);

@@ -7,7 +7,9 @@ import { test } from 'node:test';
 import { type current, decide } from './testing/decide.ts';
 
 const ROOT = join(import.meta.dirname, '../../..');
-/** This commit recomputes the whole cluster's state for each victim, and matches all volumes for each node. */
+/**
+ * This commit recomputes the whole cluster's state for each victim, and matches all volumes for each node.
+ */
 const COMMIT = 'c4084168';
 const FILES = [
   'core/cache',

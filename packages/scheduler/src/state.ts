@@ -103,7 +103,8 @@ export class SchedulerState {
     this.queue = new SchedulingQueue({
       backoffFirstMs: options.backoffFirstMs ?? BACKOFF_FIRST_MS,
       backoffMaxMs: options.backoffMaxMs ?? BACKOFF_MAX_MS,
-      // The scheduler cannot know what would change an extender's response, so any event requeues the pods that an extender rejected.
+      // The scheduler cannot know what would change an extender's response, so any event requeues the pods
+      // that an extender rejected.
       wakesOn: (plugin) => wakes.get(plugin),
       onActive: (queued) => options.metrics?.activated?.(queued),
     });
@@ -123,7 +124,8 @@ export class SchedulerState {
       (all, { objects }) => ({ ...all, ...objects }),
       clusterObjects(informers, assumed),
     );
-    // Run the PreBind plugins of optional features before the one for volumes, because devices must be reserved before the first `await`.
+    // Run the PreBind plugins of optional features before the one for volumes, because devices must be
+    // reserved before the first `await`.
     this.preBinds = [
       ...parts.flatMap(({ preBind }) => preBind ?? []),
       volumePreBind(deps, this.objects, assumed),

@@ -19,12 +19,18 @@ import { webSocketSession } from './websocket-session.ts';
 /** The size limit for client messages, which only carry keystrokes and chunks of files. */
 const MESSAGE_BYTES_MAX = 16 * 1024 * 1024;
 
-/** The protocol for tunneling SPDY frames in a WebSocket. kubectl uses it to get through proxies that do not support SPDY. */
+/**
+ * The protocol for tunneling SPDY frames in a WebSocket. kubectl uses it to get through proxies that do not
+ * support SPDY.
+ */
 const TUNNEL_PROTOCOL = `SPDY/3.1+${PORT_FORWARD_PROTOCOL}`;
 const CHANNEL_PORT_FORWARD_PROTOCOLS = ['v4.channel.k8s.io', PORT_FORWARD_PROTOCOL];
 const PROTOCOL_HEADER = 'sec-websocket-protocol';
 
-/** This server only performs handshakes and tracks no connections, so all components in a process can share it. */
+/**
+ * This server only performs handshakes and tracks no connections, so all components in a process can share
+ * it.
+ */
 const sockets = new WebSocketServer({
   clientTracking: false,
   noServer: true,
@@ -43,8 +49,8 @@ function offeredProtocols(request: IncomingMessage): string[] {
 }
 
 /**
- * Completes a WebSocket handshake with the subprotocol that the caller has chosen. The request's protocol header is removed first, because
- * the `ws` library rejects protocol names that contain a slash.
+ * Completes a WebSocket handshake with the subprotocol that the caller has chosen. The request's protocol
+ * header is removed first, because the `ws` library rejects protocol names that contain a slash.
  */
 function acceptWebSocket(
   request: IncomingMessage,
@@ -62,8 +68,9 @@ function acceptWebSocket(
 }
 
 /**
- * Accepts an HTTP upgrade and returns a session over WebSocket channels or SPDY/3.1 streams, depending on the request. If there is no
- * common protocol, rejects the upgrade and returns undefined; kubectl then falls back to its next protocol.
+ * Accepts an HTTP upgrade and returns a session over WebSocket channels or SPDY/3.1 streams, depending on the
+ * request. If there is no common protocol, rejects the upgrade and returns undefined; kubectl then falls back
+ * to its next protocol.
  */
 export async function acceptRemoteCommand(
   request: IncomingMessage,
@@ -91,8 +98,8 @@ export async function acceptRemoteCommand(
 }
 
 /**
- * Accepts an HTTP upgrade and serves a port-forward until it ends. The transport is SPDY/3.1, SPDY tunneled over a WebSocket, or plain
- * WebSocket channels for the ports in `ports`.
+ * Accepts an HTTP upgrade and serves a port-forward until it ends. The transport is SPDY/3.1, SPDY tunneled
+ * over a WebSocket, or plain WebSocket channels for the ports in `ports`.
  */
 export async function acceptPortForward(
   request: IncomingMessage,

@@ -1,9 +1,9 @@
 import { attempt } from '@kubelab/component-base';
 
 /**
- * The channel sub-protocols of remote commands (exec, attach). Every binary WebSocket message begins with one byte for the channel,
- * followed by the payload. v5 adds the close message to v4, by which a client can end stdin and still read the output. Upstream:
- * `k8s.io/apimachinery/pkg/util/remotecommand/constants.go`.
+ * The channel sub-protocols of remote commands (exec, attach). Every binary WebSocket message begins with one
+ * byte for the channel, followed by the payload. v5 adds the close message to v4, by which a client can end
+ * stdin and still read the output. Upstream: `k8s.io/apimachinery/pkg/util/remotecommand/constants.go`.
  */
 export const CHANNEL_PROTOCOL_V5 = 'v5.channel.k8s.io';
 export const CHANNEL_PROTOCOL_V4 = 'v4.channel.k8s.io';
@@ -46,7 +46,10 @@ export interface TerminalSize {
   readonly height: number;
 }
 
-/** Parses `{"Width":80,"Height":24}`. Returns undefined for anything else, because an invalid size must not end the session. */
+/**
+ * Parses `{"Width":80,"Height":24}`. Returns undefined for anything else, because an invalid size must not
+ * end the session.
+ */
 export function parseResize(payload: Uint8Array): TerminalSize | undefined {
   // Invalid JSON is treated like an invalid size.
   const value = attempt((): unknown => JSON.parse(Buffer.from(payload).toString('utf8')));

@@ -12,14 +12,17 @@ export const PORT_FORWARD_PROTOCOL = 'portforward.k8s.io';
 export type DialPort = (port: number) => Promise<Duplex>;
 
 /**
- * Signals a connection failure that is only detected after `dial` has returned its stream. The stream fails with this error, and the client
- * sees the same result as if `dial` had thrown it.
+ * Signals a connection failure that is only detected after `dial` has returned its stream. The stream fails
+ * with this error, and the client sees the same result as if `dial` had thrown it.
  */
 export class PortForwardError extends Error {}
 
 const PORT_MAX = 65_535;
 const NORMAL_CLOSURE = 1000;
-/** How long the pod may keep sending after the client has half-closed. With kubectl, a disconnect looks the same as a half-close. */
+/**
+ * How long the pod may keep sending after the client has half-closed. With kubectl, a disconnect looks the
+ * same as a half-close.
+ */
 const HALF_CLOSED_MS = 3000;
 
 /** Parses `port=80&port=443` or `port=80,443`. Throws upstream's error messages for invalid input. */
@@ -40,8 +43,9 @@ interface Pair {
 }
 
 /**
- * Serves the pod's side of a port-forward over SPDY. For each connection, the client opens two streams, `error` and `data`, with the same
- * `requestid`. A connection's errors are reported on its error stream and do not affect other connections.
+ * Serves the pod's side of a port-forward over SPDY. For each connection, the client opens two streams,
+ * `error` and `data`, with the same `requestid`. A connection's errors are reported on its error stream and
+ * do not affect other connections.
  */
 export function servePortForward(dial: DialPort): (stream: SpdyStream) => void {
   const waiting = new Map<string, Pair>();
@@ -51,7 +55,8 @@ export function servePortForward(dial: DialPort): (stream: SpdyStream) => void {
       stream.destroy();
       return;
     }
-    // A client that sends no request ID opens the error stream immediately before the data stream, so the two can be paired by stream ID.
+    // A client that sends no request ID opens the error stream immediately before the data stream, so the two
+    // can be paired by stream ID.
     const id = requestid ?? String(type === 'error' ? stream.id : stream.id - 2);
     const pair = waiting.get(id) ?? {};
     pair[type] = stream;
@@ -69,7 +74,8 @@ async function forward(data: SpdyStream, error: SpdyStream, port: string, dial: 
   try {
     target = await dial(parsePorts([port])[0] ?? 0);
   } catch (reason) {
-    // End the error stream before the data stream, because a client reads the error stream as soon as it sees the connection end.
+    // End the error stream before the data stream, because a client reads the error stream as soon as it sees
+    // the connection end.
     error.end(errorMessage(reason), () => data.end());
     data.resume();
     return;
@@ -79,8 +85,8 @@ async function forward(data: SpdyStream, error: SpdyStream, port: string, dial: 
 }
 
 /**
- * Copies bytes in both directions, and resolves when the target has finished sending. A client that half-closes can keep reading for
- * `HALF_CLOSED_MS`. An error on either side also closes the other.
+ * Copies bytes in both directions, and resolves when the target has finished sending. A client that
+ * half-closes can keep reading for `HALF_CLOSED_MS`. An error on either side also closes the other.
  */
 async function relay(client: Duplex, target: Duplex): Promise<void> {
   target.on('error', harmless('the pipelines close both sides'));
@@ -93,8 +99,9 @@ async function relay(client: Duplex, target: Duplex): Promise<void> {
 }
 
 /**
- * Serves a port-forward over plain WebSocket channels, as client libraries use it. Each port gets one connection. For the port at index n,
- * channel 2n carries the data and channel 2n+1 the errors. The first message on each channel is the port number.
+ * Serves a port-forward over plain WebSocket channels, as client libraries use it. Each port gets one
+ * connection. For the port at index n, channel 2n carries the data and channel 2n+1 the errors. The first
+ * message on each channel is the port number.
  */
 export async function serveChannelPortForward(
   socket: WebSocket,
@@ -131,7 +138,10 @@ export async function serveChannelPortForward(
   socket.close(NORMAL_CLOSURE);
 }
 
-/** The data channel of one port. While it has unread data, the WebSocket is paused, which also blocks the other ports. */
+/**
+ * The data channel of one port. While it has unread data, the WebSocket is paused, which also blocks the
+ * other ports.
+ */
 class ChannelDuplex extends Duplex {
   readonly #socket: WebSocket;
   readonly #channel: number;
@@ -156,8 +166,8 @@ class ChannelDuplex extends Duplex {
 }
 
 /**
- * The client side of a port-forward: opens one connection to a port and returns it as a stream. If the connection fails, the error message
- * is the text from the SPDY error stream.
+ * The client side of a port-forward: opens one connection to a port and returns it as a stream. If the
+ * connection fails, the error message is the text from the SPDY error stream.
  */
 export function forwardedConnection(connection: SpdyConnection, port: number, requestId: string): Duplex {
   const headers = { port: String(port), requestid: requestId };

@@ -22,25 +22,37 @@ export interface RemoteCommandStatus {
 }
 
 /**
- * The server's side of one exec or attach, independent of the transport: `websocket-session.ts` implements it for WebSocket channels and
- * `spdy-session.ts` for SPDY streams.
+ * The server's side of one exec or attach, independent of the transport: `websocket-session.ts` implements it
+ * for WebSocket channels and `spdy-session.ts` for SPDY streams.
  */
 export interface RemoteCommandSession {
-  /** The client's stdin, or undefined if the client did not request stdin. The stream ends when the client closes it or disconnects. */
+  /**
+   * The client's stdin, or undefined if the client did not request stdin. The stream ends when the client
+   * closes it or disconnects.
+   */
   readonly stdin: Readable | undefined;
   readonly stdout: Writable | undefined;
   readonly stderr: Writable | undefined;
-  /** Sets the resize handler. If a size has already been received, the handler is called immediately with the latest size. */
+  /**
+   * Sets the resize handler. If a size has already been received, the handler is called immediately with the
+   * latest size.
+   */
   onResize(handler: (size: TerminalSize) => void): void;
   /** Aborted when the client has disconnected. */
   readonly signal: AbortSignal;
-  /** Sends the status after everything written so far, and then closes the session. Only the first call has an effect. */
+  /**
+   * Sends the status after everything written so far, and then closes the session. Only the first call has an
+   * effect.
+   */
   finish(status: RemoteCommandStatus): Promise<void>;
 }
 
 export const success: RemoteCommandStatus = { metadata: {}, status: 'Success' };
 
-/** Returns the Status for an exit code: `Success` for zero, and otherwise a failure with the reason `NonZeroExitCode`. */
+/**
+ * Returns the Status for an exit code: `Success` for zero, and otherwise a failure with the reason
+ * `NonZeroExitCode`.
+ */
 export function exitStatus(exitCode: number): RemoteCommandStatus {
   if (exitCode === 0) return success;
   return {
@@ -57,8 +69,8 @@ export function failure(message: string): RemoteCommandStatus {
 }
 
 /**
- * Parses the stream options from a query. kubectl uses `stdin`, `stdout` and `stderr`, while the API server's requests to kubelets use
- * `input`, `output` and `error`.
+ * Parses the stream options from a query. kubectl uses `stdin`, `stdout` and `stderr`, while the API server's
+ * requests to kubelets use `input`, `output` and `error`.
  */
 export function remoteCommandOptions(query: URLSearchParams): RemoteCommandOptions {
   const isOn = (...names: string[]) => names.some((name) => queryBoolean(query.get(name)));

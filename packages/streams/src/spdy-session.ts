@@ -6,8 +6,8 @@ import type { RemoteCommandOptions, RemoteCommandSession, RemoteCommandStatus } 
 import type { SpdyConnection, SpdyStream } from './spdy/connection.ts';
 
 /**
- * The remote command protocols supported over SPDY. From `v4` on, a session ends with a Status object; earlier versions use plain text.
- * `channel.k8s.io` is the default if the client names no protocol.
+ * The remote command protocols supported over SPDY. From `v4` on, a session ends with a Status object;
+ * earlier versions use plain text. `channel.k8s.io` is the default if the client names no protocol.
  */
 export const SPDY_COMMAND_PROTOCOLS = [
   'v5.channel.k8s.io',
@@ -21,8 +21,9 @@ const STREAMS_TIMEOUT_MS = 30_000;
 const SIZE_BYTES_MAX = 1024;
 
 /**
- * Creates a remote command session over SPDY/3.1. The client opens one stream for each requested input and output, identified by the
- * `streamtype` header. Returns undefined if the streams do not all arrive within 30 seconds, or if the client disconnects.
+ * Creates a remote command session over SPDY/3.1. The client opens one stream for each requested input and
+ * output, identified by the `streamtype` header. Returns undefined if the streams do not all arrive within 30
+ * seconds, or if the client disconnects.
  */
 export async function spdySession(
   connection: (onStream: (stream: SpdyStream) => void) => SpdyConnection,
@@ -89,7 +90,10 @@ function textOf({ status, message }: RemoteCommandStatus): string {
   return status === 'Success' ? '' : (message ?? 'failed');
 }
 
-/** Reads terminal sizes from the resize stream, where they arrive as JSON lines. The latest size is retained until a handler is set. */
+/**
+ * Reads terminal sizes from the resize stream, where they arrive as JSON lines. The latest size is retained
+ * until a handler is set.
+ */
 function sizesOf(stream: SpdyStream | undefined): RemoteCommandSession['onResize'] {
   let last: TerminalSize | undefined;
   let handler: ((size: TerminalSize) => void) | undefined;

@@ -15,12 +15,16 @@ export function headerList(header: string | readonly string[] | undefined): stri
   return [header ?? []].flat().flatMap(splitList);
 }
 
-/** The header that selects the stream protocol of an SPDY connection. Clients send it for exec, attach and port-forward. */
+/**
+ * The header that selects the stream protocol of an SPDY connection. Clients send it for exec, attach and
+ * port-forward.
+ */
 export const PROTOCOL_HEADER = 'x-stream-protocol-version';
 
 /**
- * Accepts an upgrade to SPDY/3.1, using the first protocol in `accepted` that the client offers. If none matches, rejects the upgrade and
- * returns undefined. If the client offers no protocol, `fallback` is used, if given.
+ * Accepts an upgrade to SPDY/3.1, using the first protocol in `accepted` that the client offers. If none
+ * matches, rejects the upgrade and returns undefined. If the client offers no protocol, `fallback` is used,
+ * if given.
  */
 export function acceptSpdy(
   request: IncomingMessage,

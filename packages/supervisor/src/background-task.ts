@@ -3,12 +3,15 @@ import { harmless } from '@kubelab/component-base/errors';
 
 export type StopTask = () => unknown;
 
-/** Background tasks start after this delay, so that they do not compete for CPU while the lab's components start. */
+/**
+ * Background tasks start after this delay, so that they do not compete for CPU while the lab's components
+ * start.
+ */
 const DELAY_MS = 1000;
 
 /**
- * A task that runs alongside the lab's components, which are not affected if it fails. Requests to start and stop the task run one at a
- * time.
+ * A task that runs alongside the lab's components, which are not affected if it fails. Requests to start and
+ * stop the task run one at a time.
  */
 export class BackgroundTask {
   readonly #surroundings: Pick<Surroundings, 'clock' | 'log'>;
@@ -18,8 +21,8 @@ export class BackgroundTask {
   #timer: Timer | undefined;
 
   /**
-   * `failure` is the message to log if a delayed start fails. `begin` starts the task, and resolves with undefined if the task has nothing
-   * to do in this lab yet.
+   * `failure` is the message to log if a delayed start fails. `begin` starts the task, and resolves with
+   * undefined if the task has nothing to do in this lab yet.
    */
   constructor(
     surroundings: Pick<Surroundings, 'clock' | 'log'>,

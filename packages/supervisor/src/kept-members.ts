@@ -21,11 +21,14 @@ import {
 import { MemberHost } from './shared/member-host.ts';
 import { SharedProcesses } from './shared/shared-processes.ts';
 
-/** `up` starts the standby replicas once the lab is ready. If `up` was interrupted, the supervisor starts them after this delay. */
+/**
+ * `up` starts the standby replicas once the lab is ready. If `up` was interrupted, the supervisor starts them
+ * after this delay.
+ */
 const STANDBY_DELAY_MS = 20_000;
 /**
- * Some components cannot start until the lab's RBAC roles exist in the upstream API server. `up` normally starts these components. If `up`
- * was interrupted, the supervisor starts them after this delay.
+ * Some components cannot start until the lab's RBAC roles exist in the upstream API server. `up` normally
+ * starts these components. If `up` was interrupted, the supervisor starts them after this delay.
  */
 const ROLES_DELAY_MS = 60_000;
 
@@ -61,7 +64,10 @@ export class KeptMembers {
     this.manager = new ProcessManager(spawn, clock, log);
   }
 
-  /** Starts all members except those that the user has stopped. Required members start immediately, and the others later. */
+  /**
+   * Starts all members except those that the user has stopped. Required members start immediately, and the
+   * others later.
+   */
   async startAll(): Promise<LabPlan> {
     const state = await this.#readState();
     const { needed, standby } = withoutStandby(
@@ -116,7 +122,10 @@ export class KeptMembers {
     }
   }
 
-  /** Writes the list of processes for the next supervisor. The write is deferred, so that it includes the process being started. */
+  /**
+   * Writes the list of processes for the next supervisor. The write is deferred, so that it includes the
+   * process being started.
+   */
   #record(): void {
     if (this.#isRecordDue) return;
     this.#isRecordDue = true;
@@ -125,7 +134,8 @@ export class KeptMembers {
         this.#isRecordDue = false;
         return recordPids(this.folder.path, this.manager.list());
       })
-      // The usual cause is a full disk. Members keep running, and the list is written again the next time a member starts.
+      // The usual cause is a full disk. Members keep running, and the list is written again the next time a
+      // member starts.
       .catch((err: unknown) => this.log.warn('could not write the list of processes', { err }));
   }
 

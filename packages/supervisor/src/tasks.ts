@@ -1,4 +1,7 @@
-/** The supervisor's background tasks. Each function starts one task, and resolves with a function that stops it. */
+/**
+ * The supervisor's background tasks. Each function starts one task, and resolves with a function that stops
+ * it.
+ */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { ApiClient, readTlsFiles } from '@kubelab/lab/api';
@@ -102,7 +105,10 @@ export async function limitLogs({ folder, clock, log }: KeptMembers): Promise<St
   return () => timer.cancel();
 }
 
-/** Returns the URL of the lab's API server, or undefined if the folder only contains a node that joined another lab. */
+/**
+ * Returns the URL of the lab's API server, or undefined if the folder only contains a node that joined
+ * another lab.
+ */
 function apiOf(plan: LabPlan | undefined): string | undefined {
   const balancer = plan && membersOf(plan, 'lb')[0];
   return plan && balancer && `https://${fromHost(plan, balancer, 'rest')}`;

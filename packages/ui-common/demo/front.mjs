@@ -8,7 +8,8 @@ const COUNTER_TIMEOUT_MS = 1000;
 const me = { pod: hostname(), node: process.env.NODE_NAME };
 const page = readFileSync('/app/index.html', 'utf8').replace('$POD', me.pod).replace('$NODE', me.node);
 
-// Calls the counter service. Returns null if it is unavailable, so that the frontend can still respond and report the outage.
+// Calls the counter service. Returns null if it is unavailable, so that the frontend can still respond and
+// report the outage.
 function askCounter() {
   return new Promise((resolve, reject) => {
     const signal = AbortSignal.timeout(COUNTER_TIMEOUT_MS);

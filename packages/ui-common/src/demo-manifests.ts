@@ -15,8 +15,9 @@ export async function demoText(): Promise<string> {
 }
 
 /**
- * Returns the demo's objects in the order in which they are applied. The Deployments come last, so that everything their pods need already
- * exists. A lab without an ingress controller gets no Ingress, which `kubelab why` would report as broken.
+ * Returns the demo's objects in the order in which they are applied. The Deployments come last, so that
+ * everything their pods need already exists. A lab without an ingress controller gets no Ingress, which
+ * `kubelab why` would report as broken.
  */
 export async function demoObjects(hasIngress: boolean): Promise<DemoObject[]> {
   const { parseAllDocuments } = await import('yaml');

@@ -113,7 +113,8 @@ export const access: Scenarios = {
       ...named('few'),
       spec: { policyName: 'few', validationActions: ['Deny'], matchResources: { namespaceSelector } },
     });
-    // The policy needs a few seconds to take effect. Wait for a pod to become available first, which takes longer than that.
+    // The policy needs a few seconds to take effect. Wait for a pod to become available first, which takes
+    // longer than that.
     await s.create('deployments', workload('web', { minReadySeconds: 5 }));
     await s.until('deployments/web', 'status.availableReplicas', 1);
     await s.patch('deployments/web', { spec: { replicas: 2 } });

@@ -10,7 +10,9 @@ const patching = (...operations: readonly object[]) => ({
 });
 
 const HOOKS: Hooks = {
-  /** Rejects the request and lists every field of the review as a cause, so that the reviews can be compared. */
+  /**
+   * Rejects the request and lists every field of the review as a cause, so that the reviews can be compared.
+   */
   echo(request) {
     const facts = [...factsOf(request)].filter(
       ([path, value]) => !/^userInfo\.(extra|uid)/.test(path) && !['null', '{}'].includes(value),
@@ -53,8 +55,8 @@ const rule = (operations: readonly string[], resources: readonly string[]) => ({
 });
 
 /**
- * Registers one webhook for each entry in `hooks`. By default, a webhook is called for new pods whose `app` label equals its name. The
- * entry's fields override the defaults.
+ * Registers one webhook for each entry in `hooks`. By default, a webhook is called for new pods whose `app`
+ * label equals its name. The entry's fields override the defaults.
  */
 async function configure(s: Stage, kind: string, hooks: Readonly<Record<string, object>>): Promise<void> {
   const clientConfig = await serveHooks(HOOKS);

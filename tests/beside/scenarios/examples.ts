@@ -4,8 +4,8 @@ import { claim, job, named, pod, podSpec, workload } from './objects.ts';
 type Examples = Readonly<Record<string, object>>;
 
 /**
- * Compares the defaults, warnings and errors of each example in a dry run. The example's name is added to the query string, so that it
- * appears in diffs.
+ * Compares the defaults, warnings and errors of each example in a dry run. The example's name is added to the
+ * query string, so that it appears in diffs.
  */
 async function tryAll(
   s: Stage,

@@ -1,4 +1,6 @@
-/** The initial objects of the scenarios. They omit `kind`, because the server infers it from the request path. */
+/**
+ * The initial objects of the scenarios. They omit `kind`, because the server infers it from the request path.
+ */
 export const named = (name: string) => ({ metadata: { name } });
 
 export function podSpec(image = 'web:1', container: object = {}) {

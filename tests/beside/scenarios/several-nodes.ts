@@ -25,7 +25,10 @@ async function zones(s: Stage): Promise<void> {
     await s.patch(`nodes/node-${i + 1}`, { metadata: { labels: { [ZONE]: zone } } });
 }
 
-/** Scenarios in which each pod has exactly one node that it should run on. Every scenario leaves all nodes schedulable. */
+/**
+ * Scenarios in which each pod has exactly one node that it should run on. Every scenario leaves all nodes
+ * schedulable.
+ */
 export const severalNodes: Scenarios = {
   async 'daemons-on-nodes'(s) {
     await s.create(

@@ -11,7 +11,10 @@ async function ready(s: Stage, target: string, count: number): Promise<void> {
   await s.until('pods', 'count', count);
 }
 
-/** Returns a scenario that takes a workload through creation, scaling, a rollout, eviction, orphaning, adoption and deletion. */
+/**
+ * Returns a scenario that takes a workload through creation, scaling, a rollout, eviction, orphaning,
+ * adoption and deletion.
+ */
 function life(resource: string, owned: readonly string[], spec: object = {}) {
   return async (s: Stage) => {
     const target = `${resource}/web`;
@@ -25,7 +28,8 @@ function life(resource: string, owned: readonly string[], spec: object = {}) {
     await ready(s, target, count);
     await s.patch(target, { spec: { selector: { matchLabels: { app: 'other' } } } });
     await s.patch(target, newImage('web:2'));
-    // Wait for the pods to get the new image. Skip this for a ReplicaSet, which does not update its existing pods.
+    // Wait for the pods to get the new image. Skip this for a ReplicaSet, which does not update its existing
+    // pods.
     for (let i = 0; i < count && owned.length > 0; i++)
       await s.until('pods', `items.${i}.spec.containers.0.image`, 'web:2');
     await ready(s, target, count);

@@ -20,7 +20,10 @@ import {
 const annotation = (value: string) => ({ metadata: { annotations: { note: value } } });
 const OWNER = { apiVersion: 'v1', kind: 'Node', name: 'owner', uid: '00000000-0000-0000-0000-000000000001' };
 
-/** Cases that run for every kind. They cover behaviour that differs between kinds: the generation, defaults and deletion. */
+/**
+ * Cases that run for every kind. They cover behaviour that differs between kinds: the generation, defaults
+ * and deletion.
+ */
 export const ANY_KIND: Cases = {
   plain: [
     create(),

@@ -102,7 +102,8 @@ const onQuota = (...steps: Step[]) =>
   onOther(({ object }) => ({ collection: QUOTAS, object: quota(object.metadata.name) }), ...steps);
 const templates = (count: number) => ({ 'count/podtemplates': String(count) });
 /**
- * Steps that test how objects are charged to a quota. Admission only increases a quota's usage, and only the quota controller decreases it.
+ * Steps that test how objects are charged to a quota. Admission only increases a quota's usage, and only the
+ * quota controller decreases it.
  */
 const CHARGED = [
   onQuota(
@@ -150,12 +151,15 @@ const OWN_CASES: Readonly<Record<string, Cases>> = {
   },
 };
 
-/** Kinds that are skipped here, because an object's name is determined by its content and cannot be chosen freely. */
+/**
+ * Kinds that are skipped here, because an object's name is determined by its content and cannot be chosen
+ * freely.
+ */
 const SPECIAL = /^(customresourcedefinitions|apiservices|ipaddresses)\./;
 /**
- * Kinds whose status is not compared. For FlowSchemas and ValidatingAdmissionPolicies, the status is written by controllers inside the API
- * server. For a new PersistentVolumeClaim, upstream does not store the default phase, so its first update causes a write even if it changes
- * nothing.
+ * Kinds whose status is not compared. For FlowSchemas and ValidatingAdmissionPolicies, the status is written
+ * by controllers inside the API server. For a new PersistentVolumeClaim, upstream does not store the default
+ * phase, so its first update causes a write even if it changes nothing.
  */
 const UNSTABLE_STATUS = /^(flowschemas|validatingadmissionpolicies|persistentvolumeclaims)\b/;
 

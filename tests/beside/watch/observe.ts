@@ -1,4 +1,6 @@
-/** Runs test cases against one API server. Records each object's watch events and API responses as `Facts`. */
+/**
+ * Runs test cases against one API server. Records each object's watch events and API responses as `Facts`.
+ */
 import assert from 'node:assert/strict';
 import { createInterface } from 'node:readline';
 import { mergePatch } from '@kubelab/api/server';
@@ -11,8 +13,8 @@ export interface Watched {
   /** The watch's selector, written as a URL query string. */
   readonly query?: string;
   /**
-   * The sentinel object for this watch. It is created last, so its event marks the end of the test. Only needed if the group's sample
-   * object does not match the watch.
+   * The sentinel object for this watch. It is created last, so its event marks the end of the test. Only
+   * needed if the group's sample object does not match the watch.
    */
   readonly last?: Subject['object'];
 }
@@ -35,8 +37,8 @@ interface Event {
 
 const WATCH_MS = 180_000;
 /**
- * Deletion timestamps are rounded to multiples of this period before they are compared. A test case's grace period must therefore be either
- * much shorter than this, or a multiple of it.
+ * Deletion timestamps are rounded to multiples of this period before they are compared. A test case's grace
+ * period must therefore be either much shorter than this, or a multiple of it.
  */
 export const LONG_GRACE_SECONDS = 1000;
 
@@ -77,8 +79,8 @@ export async function observe(api: Connection, group: Group): Promise<Facts> {
     if (group.ignoresStatus === true) continue;
     for (const [i, other] of others.entries()) {
       const [title, one] = watched[i + 1] ?? [];
-      // Summarize each event of a filtered watch. `version` identifies the write that caused the event. `metadata` shows whether the event
-      // carries the state before or after that write.
+      // Summarize each event of a filtered watch. `version` identifies the write that caused the event.
+      // `metadata` shows whether the event carries the state before or after that write.
       const summary = other.map(({ object }) => ({
         version: versions.indexOf(object.metadata.resourceVersion),
         metadata: withoutOwners(object).metadata,
@@ -92,7 +94,10 @@ export async function observe(api: Connection, group: Group): Promise<Facts> {
   return factsOf(facts);
 }
 
-/** Resolves when the watch has started. `events` resolves to all events that arrive before the event for the sentinel object `last`. */
+/**
+ * Resolves when the watch has started. `events` resolves to all events that arrive before the event for the
+ * sentinel object `last`.
+ */
 async function watch(
   api: Connection,
   { collection, query = '', last }: Watched & Pick<Required<Watched>, 'last'>,
@@ -142,8 +147,8 @@ function eventFacts({ object, receivedMs }: Event, i: number, events: readonly E
 }
 
 /**
- * Converts a response to facts, which are values that can be compared between clusters. The resourceVersion is replaced by `version`: the
- * index of the watch event with that resourceVersion.
+ * Converts a response to facts, which are values that can be compared between clusters. The resourceVersion
+ * is replaced by `version`: the index of the watch event with that resourceVersion.
  */
 function answerFacts({ code, body }: Answer, versions: readonly string[], { ignoresStatus }: Group): object {
   if (code >= 300)

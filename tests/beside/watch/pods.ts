@@ -88,7 +88,10 @@ const budget = (name: string) => ({
   spec: { minAvailable: 1, selector: { matchLabels: { guarded: name } } },
 });
 
-/** Creates a PodDisruptionBudget for the pod, and writes the status that the disruption controller would write. */
+/**
+ * Creates a PodDisruptionBudget for the pod, and writes the status that the disruption controller would
+ * write.
+ */
 const guard = (disruptionsAllowed: number): Step[] => [
   (subject) => patch(labels({ guarded: subject.object.metadata.name }))(subject),
   onOther(

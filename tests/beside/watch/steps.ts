@@ -1,4 +1,7 @@
-/** The requests from which the test cases are built. Each request targets one object, which is named after its test case. */
+/**
+ * The requests from which the test cases are built. Each request targets one object, which is named after its
+ * test case.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { mergePatch } from '@kubelab/api/server';
 import { eventually } from '@kubelab/component-base/testing';
@@ -46,7 +49,8 @@ export const update =
         path: path + suffix,
         body: merged(code === 200 ? body : object, changes),
       });
-      // Retry on 409, because a controller inside the API server may have updated the object since it was read.
+      // Retry on 409, because a controller inside the API server may have updated the object since it was
+      // read.
       if (answer.code !== 409 || attempt === 3) return answer;
     }
   };
@@ -122,7 +126,10 @@ export const requestToken = post('token', {
   spec: { audiences: ['test'] },
 });
 
-/** Repeats a dry-run create until it returns the given status code, because admission reads other objects from a cache. */
+/**
+ * Repeats a dry-run create until it returns the given status code, because admission reads other objects from
+ * a cache.
+ */
 export const untilDryRun =
   (code: number): Step =>
   async (subject) => {
@@ -145,7 +152,9 @@ export const sleep =
   () =>
     delay(ms, undefined);
 
-/** Polls the object until `isReached` returns true, to wait for a controller that runs inside the API server. */
+/**
+ * Polls the object until `isReached` returns true, to wait for a controller that runs inside the API server.
+ */
 export const until =
   (isReached: (answer: Answer) => boolean): Step =>
   async ({ api, path }) => {

@@ -29,7 +29,10 @@ export async function cordon(world: World): Promise<void> {
   });
 }
 
-/** Kills a node and looks elsewhere. The stopwatch has to show when the node became NotReady, not when the user returned. */
+/**
+ * Kills a node and looks elsewhere. The stopwatch has to show when the node became NotReady, not when the
+ * user returned.
+ */
 export async function kill(world: World): Promise<void> {
   const { lab, page } = world;
   const isReady = async () => {

@@ -12,7 +12,9 @@ interface Action {
 const REPORTED_ERRORS = '[role=status] > .notice.is-bad, .editor-problem, .time-note';
 const IN_PROGRESS = '.actions [aria-busy=true], .editor-bar .is-main:disabled + :disabled + :disabled';
 
-/** Opens a view in a state in which the user can act: in the present, and with an API that answers at times. */
+/**
+ * Opens a view in a state in which the user can act: in the present, and with an API that answers at times.
+ */
 export async function reach(world: World, path: string): Promise<void> {
   const { page, network } = world;
   if (network.condition === 'down') await network.set('failing');

@@ -44,7 +44,10 @@ export class Network {
     this.#sockets.clear();
   }
 
-  /** Holds back the responses that `start` asks for until `meanwhile` is done. Returns when no more are asked for. */
+  /**
+   * Holds back the responses that `start` asks for until `meanwhile` is done. Returns when no more are asked
+   * for.
+   */
   async hold(
     pattern: RegExp,
     start: () => Promise<unknown>,
@@ -94,7 +97,8 @@ export class Network {
       await Promise.all([hold?.until, delay(this.#random.float() ** 2 * DELAY_MS_MAX[condition])]);
       await (luck === 2 ? route.abort() : route.fulfill({ response }));
     } catch {
-      // The page has cancelled the request, or was closed. If the server failed instead, the page has to know.
+      // The page has cancelled the request, or was closed. If the server failed instead, the page has to
+      // know.
       await route.abort().catch(() => undefined);
     } finally {
       this.#open.delete(request);

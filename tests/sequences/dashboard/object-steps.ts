@@ -22,7 +22,9 @@ const buttonOf = ({ page }: World, name: string) =>
 const webOf = async ({ lab }: World) => must<ApiObject>(await lab.api('GET', WEB));
 const templateOf = async (world: World) => JSON.stringify((await webOf(world)).spec.template);
 
-/** Opens the Deployment, and waits until the page has read it once more, so that it acts on the current one. */
+/**
+ * Opens the Deployment, and waits until the page has read it once more, so that it acts on the current one.
+ */
 async function openWeb(world: World): Promise<ApiObject> {
   await reach(world, MAP_LIST);
   await until('the list is open', async () =>

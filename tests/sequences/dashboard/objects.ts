@@ -1,4 +1,7 @@
-/** Generates objects: valid ones of the built-in kinds with awkward metadata, and custom resources of any shape. */
+/**
+ * Generates objects: valid ones of the built-in kinds with awkward metadata, and custom resources of any
+ * shape.
+ */
 import { must, type Random } from '@kubelab/component-base';
 import { SAMPLES } from '../../../packages/apiserver/src/testing/samples.ts';
 import { definition } from '../../support/dashboard-lab.ts';

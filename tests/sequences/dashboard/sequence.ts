@@ -1,6 +1,11 @@
-/** What a user does in the dashboard, and what happens around them. It is plain JSON, so that it can be replayed. */
+/**
+ * What a user does in the dashboard, and what happens around them. It is plain JSON, so that it can be
+ * replayed.
+ */
 
-/** `failing` delays requests, and loses some requests and responses. `down` rejects every request to the API. */
+/**
+ * `failing` delays requests, and loses some requests and responses. `down` rejects every request to the API.
+ */
 export type Condition = 'fine' | 'slow' | 'failing' | 'down';
 
 export type Step =

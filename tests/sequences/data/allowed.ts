@@ -6,7 +6,9 @@ import { type DataSequence, HOST_VOLUME, isUserAction, type Step, typeOf } from 
 /** What a user does with a released version. It keeps no record of the volumes of deleted pods. */
 const BEFORE_UPDATE = /^(up|load|run pod|write|static pod|save|update)$/;
 
-/** Returns the possible states after the step, or undefined if one of the present states does not allow it. */
+/**
+ * Returns the possible states after the step, or undefined if one of the present states does not allow it.
+ */
 export function advance(models: readonly Model[], step: Step): Model[] | undefined {
   if (!models.every((model) => isAllowed(model, step) && allowsFault(model, step))) return undefined;
   return distinct(models.flatMap((model) => outcomes(model, step).map((outcome) => outcome.model)));

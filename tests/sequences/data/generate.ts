@@ -1,6 +1,6 @@
 /**
- * Generates the sequence of a seed. Pure. Commands are expensive and writes are cheap, so a sequence is one or
- * two episodes, each of which changes data around a command and then shows what the command has kept.
+ * Generates the sequence of a seed. Pure. Commands are expensive and writes are cheap, so a sequence is one
+ * or two episodes, each of which changes data around a command and then shows what the command has kept.
  */
 import { must } from '@kubelab/component-base';
 import { Dice } from '../../pods/dice.ts';

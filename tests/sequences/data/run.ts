@@ -1,4 +1,7 @@
-/** Runs a sequence in a real lab on a disk of its own, and compares the data with the model after each command. */
+/**
+ * Runs a sequence in a real lab on a disk of its own, and compares the data with the model after each
+ * command.
+ */
 import { must } from '@kubelab/component-base';
 import { succeed } from '../commands.ts';
 import { Failure } from '../failure.ts';

@@ -41,8 +41,8 @@ const readB = (at: readonly [number, number]) =>
   operation(get('k'), at, { revision: 3, found: [seen('b', 3)] });
 
 /**
- * Each case has a name, the observed operations, the error expected from `checkByRevision` (if any), and whether `checkKeys` finds a valid
- * order for the operations.
+ * Each case has a name, the observed operations, the error expected from `checkByRevision` (if any), and
+ * whether `checkKeys` finds a valid order for the operations.
  */
 const cases: readonly [string, readonly Operation[], RegExp | undefined, boolean][] = [
   ['sequential operations', [wroteA, wroteB, readB([4, 5])], undefined, true],

@@ -4,7 +4,9 @@ import type { Change, Revisions } from './revisions.ts';
 import { deletionsOf } from './rich-order.ts';
 import { require } from './violation.ts';
 
-/** Checks that no lease expires early: its keys must exist for as long as the last known renewal guarantees. */
+/**
+ * Checks that no lease expires early: its keys must exist for as long as the last known renewal guarantees.
+ */
 export class LeasePromises {
   /** Lease → the earliest time at which it may expire. */
   readonly #untilMs = new Map<number, number>();
@@ -14,10 +16,16 @@ export class LeasePromises {
   /** The time at which a client first learned of each lease. */
   readonly #knownMs = new Map<number, number>();
 
-  /** The key ranges that clients have asked to delete. If a key in one of them disappears, the cause need not be a lease expiry. */
+  /**
+   * The key ranges that clients have asked to delete. If a key in one of them disappears, the cause need not
+   * be a lease expiry.
+   */
   readonly #deletions = new Map<string, Keys>();
 
-  /** Records the lease revocation or key deletions that a request asks for. They may take effect at any time after the request was sent. */
+  /**
+   * Records the lease revocation or key deletions that a request asks for. They may take effect at any time
+   * after the request was sent.
+   */
   asked({ request, invokedMs }: Operation): void {
     if (request.type === 'revoke' && !this.#revokedMs.has(request.lease))
       this.#revokedMs.set(request.lease, invokedMs);
@@ -25,8 +33,8 @@ export class LeasePromises {
   }
 
   /**
-   * Records and checks a response. A lease's TTL is counted from when the request was sent, which is the earliest time at which the etcd
-   * member can have started its timer.
+   * Records and checks a response. A lease's TTL is counted from when the request was sent, which is the
+   * earliest time at which the etcd member can have started its timer.
    */
   answered(operation: Operation, nowMs = operation.returnedMs): void {
     const { request, outcome, answer, invokedMs } = operation;
@@ -46,8 +54,9 @@ export class LeasePromises {
   }
 
   /**
-   * Fails if the lease disappeared before its earliest possible expiry. The check is skipped if no client knew of the lease when the
-   * request was sent (`invokedMs`), because the lease may not have been granted yet.
+   * Fails if the lease disappeared before its earliest possible expiry. The check is skipped if no client
+   * knew of the lease when the request was sent (`invokedMs`), because the lease may not have been granted
+   * yet.
    */
   #requireOver(lease: number, invokedMs: number, nowMs: number, what: string): void {
     if ((this.#knownMs.get(lease) ?? Infinity) > invokedMs) return;
@@ -56,7 +65,10 @@ export class LeasePromises {
       `lease ${lease} ${what} ${(untilMs - nowMs).toFixed(0)} ms before it expired`);
   }
 
-  /** Checks that a key with a lease was not deleted before the lease ended. Called once per change, when the first member applies it. */
+  /**
+   * Checks that a key with a lease was not deleted before the lease ended. Called once per change, when the
+   * first member applies it.
+   */
   applied({ key, value, revision, previous }: Change, nowMs: number): void {
     if (value !== undefined || previous === undefined || previous.lease === 0) return;
     if (this.#deletions.values().some((range) => covers(range, key))) return;

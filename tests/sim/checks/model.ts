@@ -23,8 +23,8 @@ interface Kv extends ReportedChange {
 }
 
 /**
- * Computes the outcome of a transaction on the store at revision `base`. This model follows etcd's documentation, and is independent of the
- * store's code.
+ * Computes the outcome of a transaction on the store at revision `base`. This model follows etcd's
+ * documentation, and is independent of the store's code.
  */
 export function runTxn(revisions: Revisions, base: number, spec: TxnSpec): Outcome {
   const world = new World(revisions, base);
@@ -52,7 +52,9 @@ function planOf(world: World, { compare, success, failure }: TxnSpec): Plan {
   return { hasSucceeded, ops };
 }
 
-/** A model of the store: its contents at a base revision, plus the writes made so far in the next revision. */
+/**
+ * A model of the store: its contents at a base revision, plus the writes made so far in the next revision.
+ */
 class World {
   readonly changes: ReportedChange[] = [];
   readonly #revisions: Revisions;
@@ -81,8 +83,8 @@ class World {
         (spec.maxMod === 0 || mod <= spec.maxMod) &&
         (spec.maxCreate === 0 || create <= spec.maxCreate),
     );
-    // If the request specifies no sort order, etcd applies the limit first. Sorting by `spec.target` then affects only the keys that were
-    // read.
+    // If the request specifies no sort order, etcd applies the limit first. Sorting by `spec.target` then
+    // affects only the keys that were read.
     if (spec.order === 'none' && !isFiltered && spec.limit > 0) kvs = kvs.slice(0, spec.limit + 1);
     const sign = spec.order === 'descend' ? -1 : 1;
     kvs = kvs.toSorted((a, b) => sign * orderBy(spec.target, a, b));

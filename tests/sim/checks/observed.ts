@@ -3,7 +3,8 @@ import type { Change, Revisions, ReportedChange } from './revisions.ts';
 import { require } from './violation.ts';
 
 /**
- * Checks that the running members have applied the same changes. Each call reads only what a member has applied since the previous call.
+ * Checks that the running members have applied the same changes. Each call reads only what a member has
+ * applied since the previous call.
  */
 export class Observed {
   readonly #revisions: Revisions;
@@ -38,8 +39,8 @@ export class Observed {
       }),
     );
     for (const [revision, reported] of Map.groupBy(changes, (change) => change.revision)) {
-      // Skip the revision at which the store was compacted. Compaction may have removed some of that revision's changes, so a restarted
-      // member can report an incomplete set.
+      // Skip the revision at which the store was compacted. Compaction may have removed some of that
+      // revision's changes, so a restarted member can report an incomplete set.
       if (revision === store.compactRevision && this.#revisions.has(revision)) continue;
       if (!this.#revisions.report(name, revision, reported)) continue;
       for (const change of this.#revisions.at(revision)) this.#onNew(change);
@@ -50,8 +51,8 @@ export class Observed {
 /** Checks that Raft's configuration matches the member list in the applied state. */
 function requireOneConfiguration(name: string, { member }: Running): void {
   const { conf, commit } = member.raft.status();
-  // Skip the check until the member has applied all committed entries. For example, after a snapshot arrives, Raft has the new
-  // configuration before the applied state does.
+  // Skip the check until the member has applied all committed entries. For example, after a snapshot arrives,
+  // Raft has the new configuration before the applied state does.
   if (member.applied !== commit || commit === 0) return;
   const voters = member.clusterView.members.voters();
   const isSame =

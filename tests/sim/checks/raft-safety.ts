@@ -11,8 +11,8 @@ interface Seen {
 }
 
 /**
- * Checks Raft's safety properties (figure 3 in the paper) after every event on a member and for every message. Votes and acknowledgements
- * must survive crashes.
+ * Checks Raft's safety properties (figure 3 in the paper) after every event on a member and for every
+ * message. Votes and acknowledgements must survive crashes.
  */
 export class RaftSafety {
   /** The leader of each term. */
@@ -74,7 +74,8 @@ export class RaftSafety {
     require(!isCounted || raft.termAt(now.commit) === now.term, 'own-term-commit', () =>
       `${name} leads term ${now.term} and commits entry ${now.commit} of term ${raft.termAt(now.commit)}`);
     if (isCounted) {
-      // Also accept a majority of the previous voters, because the event may have applied a configuration change.
+      // Also accept a majority of the previous voters, because the event may have applied a configuration
+      // change.
       const isHeld = this.#isHeld(now.commit, now.term, before.conf.voters);
       require(isHeld || this.#isHeld(now.commit, now.term, now.conf.voters), 'quorum', () =>
         `${name} committed entry ${now.commit}, which no majority of the voters has`);
@@ -83,7 +84,10 @@ export class RaftSafety {
       `${name}: applied ${now.applied} beyond commit ${now.commit}`);
   }
 
-  /** Whether a majority of these voters has the entry, either in the log or in the snapshot that precedes the log. */
+  /**
+   * Whether a majority of these voters has the entry, either in the log or in the snapshot that precedes the
+   * log.
+   */
   #isHeld(index: number, term: number, voters: readonly string[]): boolean {
     const holders = voters.filter((id) => {
       const raft = this.#seen.get(id)?.raft;
@@ -92,7 +96,9 @@ export class RaftSafety {
     return 2 * holders.length > voters.length;
   }
 
-  /** Checks election safety and leader completeness: a new leader must have every previously committed entry. */
+  /**
+   * Checks election safety and leader completeness: a new leader must have every previously committed entry.
+   */
   #checkLeader(raft: Raft, status: Status): void {
     const name = this.#names(status.id);
     const other = this.#leaderOf.get(status.term) ?? status.id;
@@ -100,8 +106,8 @@ export class RaftSafety {
     require(other === status.id, 'one-leader', () =>
       `term ${status.term} is led by ${this.#names(other)} and ${name}`);
     const termMax = Math.max(...this.#leaderOf.keys());
-    // Skip the leader completeness check if a later term already has a leader. This can happen, because a candidate may learn late that it
-    // has won its election.
+    // Skip the leader completeness check if a later term already has a leader. This can happen, because a
+    // candidate may learn late that it has won its election.
     if (status.term < termMax) return;
     for (let index = status.firstIndex; index <= this.committedIndex; index++) {
       const term = this.#committed[index];
@@ -113,8 +119,8 @@ export class RaftSafety {
   }
 
   /**
-   * Checks Raft's Log Matching property between the new leader and every other member: if two logs have the same term at an index, they
-   * must also match at all earlier indexes.
+   * Checks Raft's Log Matching property between the new leader and every other member: if two logs have the
+   * same term at an index, they must also match at all earlier indexes.
    */
   #checkMatching(raft: Raft, status: Status): void {
     for (const { raft: other, status: theirs } of this.#seen.values()) {

@@ -1,7 +1,10 @@
 import { describeRequest, type Operation } from '../clients/operation.ts';
 import { require } from './violation.ts';
 
-/** Checks that every rejection was justified: the revision was compacted or in the future, or the store was full. */
+/**
+ * Checks that every rejection was justified: the revision was compacted or in the future, or the store was
+ * full.
+ */
 export function checkRefusals(operations: readonly Operation[]): void {
   checkReads(operations);
   checkAlarm(operations);
@@ -42,7 +45,9 @@ function checkReads(operations: readonly Operation[]): void {
   }
 }
 
-/** Checks that no put succeeds between the first "no space" error and the first request to disarm the alarm. */
+/**
+ * Checks that no put succeeds between the first "no space" error and the first request to disarm the alarm.
+ */
 function checkAlarm(operations: readonly Operation[]): void {
   const raisedMs = Math.min(
     ...operations.map((each) => (each.reason === 'noSpace' ? each.returnedMs : Infinity)),

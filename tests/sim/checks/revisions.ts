@@ -14,12 +14,15 @@ export interface Change {
   readonly previous: Change | undefined;
 }
 
-/** A change in the form that a member reports. It has no `previous` field, because `Revisions` computes that. */
+/**
+ * A change in the form that a member reports. It has no `previous` field, because `Revisions` computes that.
+ */
 export type ReportedChange = Omit<Change, 'previous'>;
 
 /**
- * The store's history: every change that any member has applied, by revision. All members must report the same history, even across
- * restarts (Raft's state machine safety). Each revision must also be consistent with the earlier ones.
+ * The store's history: every change that any member has applied, by revision. All members must report the
+ * same history, even across restarts (Raft's state machine safety). Each revision must also be consistent
+ * with the earlier ones.
  */
 export class Revisions {
   readonly #byRevision = new Map<number, readonly Change[]>();
@@ -71,7 +74,8 @@ export class Revisions {
   }
 
   /**
-   * Returns the keys that existed at the revision, in key order. The range is `start <= key < end`, or just `start` if `end` is undefined.
+   * Returns the keys that existed at the revision, in key order. The range is `start <= key < end`, or just
+   * `start` if `end` is undefined.
    */
   range(start: string, end: string | undefined, revision: number): Change[] {
     const keys = end === undefined ? [start] : [...this.#byKey.keys()].filter((k) => k >= start && k < end);
@@ -90,7 +94,10 @@ export class Revisions {
     return found;
   }
 
-  /** Reports the changes that a member has applied as `revision`. Returns true if no member has reported this revision before. */
+  /**
+   * Reports the changes that a member has applied as `revision`. Returns true if no member has reported this
+   * revision before.
+   */
   report(node: string, revision: number, reported: readonly ReportedChange[]): boolean {
     const known = this.#byRevision.get(revision);
     if (known !== undefined) {

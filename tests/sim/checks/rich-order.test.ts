@@ -5,7 +5,8 @@ import { Revisions } from './revisions.ts';
 import { checkEchoes } from './rich-order.ts';
 
 /**
- * Builds a transaction that rewrites these keys with their current values. `revision` is the revision in its response, if it was answered.
+ * Builds a transaction that rewrites these keys with their current values. `revision` is the revision in its
+ * response, if it was answered.
  */
 function again(keys: readonly string[], revision?: number): Operation {
   const success = keys.map((key) => {
@@ -21,7 +22,10 @@ function again(keys: readonly string[], revision?: number): Operation {
   };
 }
 
-/** Builds a history in which revision 2 creates `j` and `k`, and each later revision rewrites the given keys with the same values. */
+/**
+ * Builds a history in which revision 2 creates `j` and `k`, and each later revision rewrites the given keys
+ * with the same values.
+ */
 function history(...later: (readonly string[])[]): Revisions {
   const revisions = new Revisions();
   const versions = new Map<string, number>();

@@ -5,8 +5,8 @@ import { describeChanges, type Revisions } from './revisions.ts';
 import { require } from './violation.ts';
 
 /**
- * Checks the responses and effects of complex requests (`RichRequest`) against the model. Unanswered requests are checked too, if they took
- * effect.
+ * Checks the responses and effects of complex requests (`RichRequest`) against the model. Unanswered requests
+ * are checked too, if they took effect.
  */
 export function checkRich(operations: readonly Operation[], revisions: Revisions): void {
   const hashes = new Map<string, number>();
@@ -72,18 +72,18 @@ function checkTxn({ request, outcome, answer }: Operation, txn: TxnSpec, revisio
 interface Keeper {
   readonly keys: ReadonlySet<string>;
   /**
-   * The revision in the transaction's response. Undefined if there was no response, in which case the transaction may have been applied at
-   * any revision, but at most once.
+   * The revision in the transaction's response. Undefined if there was no response, in which case the
+   * transaction may have been applied at any revision, but at most once.
    */
   readonly revision: number | undefined;
 }
 
 /**
- * Checks that no write was applied twice. Every put has a unique value, so a value can only appear at a later revision through a put with
- * `ignoreValue`.
+ * Checks that no write was applied twice. Every put has a unique value, so a value can only appear at a later
+ * revision through a put with `ignoreValue`.
  *
- * Such a put must be in the transaction whose response has that revision, or in a transaction that got no response. Each transaction can
- * account for only one revision.
+ * Such a put must be in the transaction whose response has that revision, or in a transaction that got no
+ * response. Each transaction can account for only one revision.
  */
 export function checkEchoes(operations: readonly Operation[], revisions: Revisions): void {
   const keepers = operations.flatMap(({ request, outcome, answer }): Keeper[] => {
@@ -122,8 +122,9 @@ function hasPut({ keys }: Keeper, echo: Echo): boolean {
 }
 
 /**
- * Finds a transaction that got no response and could have written the values in `echo`. If that transaction is already matched to another
- * revision, tries to find a different transaction for that revision. This is the augmenting path search of bipartite matching.
+ * Finds a transaction that got no response and could have written the values in `echo`. If that transaction
+ * is already matched to another revision, tries to find a different transaction for that revision. This is
+ * the augmenting path search of bipartite matching.
  */
 function findCause(
   echo: Echo,

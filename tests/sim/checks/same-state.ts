@@ -1,7 +1,10 @@
 import { createHash } from 'node:crypto';
 import type { Running } from '../world/sim-node.ts';
 
-/** Hashes the state that members must agree on after applying the same entries, including keys with their revisions and leases. */
+/**
+ * Hashes the state that members must agree on after applying the same entries, including keys with their
+ * revisions and leases.
+ */
 export function stateHash({ member }: Running): string {
   const { store, lessor, state } = member.machine;
   const hash = createHash('sha256');

@@ -6,8 +6,9 @@ import { checkRich, deletionsOf, placeByValues, valuesOf } from './rich-order.ts
 import { require } from './violation.ts';
 
 /**
- * Checks strict serializability. Ordering all operations by revision must give a legal serial order that respects real time. Unanswered
- * operations are included if they took effect. Every revision must have a cause.
+ * Checks strict serializability. Ordering all operations by revision must give a legal serial order that
+ * respects real time. Unanswered operations are included if they took effect. Every revision must have a
+ * cause.
  */
 export function checkByRevision(operations: readonly Operation[], revisions: Revisions): void {
   for (const operation of operations) checkAnswer(operation, revisions);
@@ -70,8 +71,8 @@ function checkRefused({ outcome, request }: Operation, revisions: Revisions): vo
 }
 
 /**
- * Checks real-time order. If operation A was answered before operation B began, A's revision must not be later than B's. If B is a write,
- * A's revision must be strictly earlier.
+ * Checks real-time order. If operation A was answered before operation B began, A's revision must not be
+ * later than B's. If B is a write, A's revision must be strictly earlier.
  */
 function checkRealTime(operations: readonly Operation[], revisions: Revisions): void {
   const timed = operations
@@ -152,7 +153,10 @@ function isStale(operation: Operation | undefined): boolean {
   return operation?.request.type === 'get' && operation.request.serializable;
 }
 
-/** Whether both branches are empty. etcd treats such a transaction as serializable, regardless of its comparisons. */
+/**
+ * Whether both branches are empty. etcd treats such a transaction as serializable, regardless of its
+ * comparisons.
+ */
 function isEmpty({ success, failure }: TxnSpec): boolean {
   return success.length === 0 && failure.length === 0;
 }

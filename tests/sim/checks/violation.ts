@@ -1,4 +1,6 @@
-/** A guarantee was violated, by a bug in the store or in the simulator. `check` names the check that found it. */
+/**
+ * A guarantee was violated, by a bug in the store or in the simulator. `check` names the check that found it.
+ */
 export class Violation extends Error {
   readonly check: string;
   constructor(check: string, message: string) {

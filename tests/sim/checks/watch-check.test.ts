@@ -64,8 +64,8 @@ const changed = (revision: number, change: Partial<SeenEvent>): SeenEvent[] =>
   at(revision).map((event) => ({ ...event, ...change }));
 
 /**
- * Each case has a name, the responses to a watch of `a..d` from revision 2, and the expected violation. If a case violates a guarantee, its
- * name says which one.
+ * Each case has a name, the responses to a watch of `a..d` from revision 2, and the expected violation. If a
+ * case violates a guarantee, its name says which one.
  */
 const cases: readonly [string, readonly Received[], RegExp | undefined][] = [
   [

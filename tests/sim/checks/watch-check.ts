@@ -18,9 +18,10 @@ export interface WatchCheckOptions {
 }
 
 /**
- * Checks one watch against the store's history, across all the streams that it has used. Each response must contain exactly the changes to
- * the watched range since the previous response. This one comparison covers all watch guarantees: ordered, unique, atomic, reliable,
- * resumable, filtered, bookmarks, versions and previous values.
+ * Checks one watch against the store's history, across all the streams that it has used. Each response must
+ * contain exactly the changes to the watched range since the previous response. This one comparison covers
+ * all watch guarantees: ordered, unique, atomic, reliable, resumable, filtered, bookmarks, versions and
+ * previous values.
  */
 export class WatchCheck {
   readonly #options: WatchCheckOptions;
@@ -32,7 +33,10 @@ export class WatchCheck {
     this.#next = options.next;
   }
 
-  /** The next revision that the watch expects. It has received all earlier events. The value is 0 if the watch was never created. */
+  /**
+   * The next revision that the watch expects. It has received all earlier events. The value is 0 if the watch
+   * was never created.
+   */
   get next(): number {
     return this.#next;
   }

@@ -2,14 +2,17 @@ import type { Operation } from '../clients/operation.ts';
 import { covers, writesOf } from '../clients/rich-request.ts';
 import { require } from './violation.ts';
 
-/** One operation on one key. `end` is infinite without a response, because the operation may take effect at any time, or never. */
+/**
+ * One operation on one key. `end` is infinite without a response, because the operation may take effect at
+ * any time, or never.
+ */
 export interface Step {
   readonly start: number;
   readonly end: number;
   readonly isOptional: boolean;
   /**
-   * Maps the key's value before the operation to its value afterwards. `undefined` means that the key does not exist. Returns `impossible`
-   * if the operation's response contradicts the given value.
+   * Maps the key's value before the operation to its value afterwards. `undefined` means that the key does
+   * not exist. Returns `impossible` if the operation's response contradicts the given value.
    */
   readonly apply: (value: string | undefined) => string | undefined | typeof impossible;
   readonly text: string;
@@ -18,9 +21,9 @@ export interface Step {
 export const impossible: unique symbol = Symbol('impossible');
 
 /**
- * Checks linearizability with Wing and Gong's search and Lowe's memoization. It looks for an order of the steps that is consistent with
- * their start and end times and explains every response. It does not use revisions. Returns undefined if the search visits more than
- * `visitsMax` states.
+ * Checks linearizability with Wing and Gong's search and Lowe's memoization. It looks for an order of the
+ * steps that is consistent with their start and end times and explains every response. It does not use
+ * revisions. Returns undefined if the search visits more than `visitsMax` states.
  */
 export function isLinearizable(steps: readonly Step[], visitsMax = 200_000): boolean | undefined {
   const sorted = steps.toSorted((a, b) => a.start - b.start);
@@ -59,12 +62,14 @@ export function isLinearizable(steps: readonly Step[], visitsMax = 200_000): boo
 
 class TooManyVisits extends Error {}
 
-/** The linearizability search covers at most this many operations per key. `checkByRevision` checks the rest. */
+/**
+ * The linearizability search covers at most this many operations per key. `checkByRevision` checks the rest.
+ */
 const STEPS_MAX = 60;
 
 /**
- * Returns the longest prefix of `steps` that can be checked on its own and has at most `max` steps. A prefix qualifies if each of its steps
- * that got a response ends before any of the remaining steps begins.
+ * Returns the longest prefix of `steps` that can be checked on its own and has at most `max` steps. A prefix
+ * qualifies if each of its steps that got a response ends before any of the remaining steps begins.
  */
 export function beginningOf(steps: readonly Step[], max: number): readonly Step[] {
   const sorted = steps.toSorted((a, b) => a.start - b.start);
@@ -77,14 +82,15 @@ export function beginningOf(steps: readonly Step[], max: number): readonly Step[
 }
 
 /**
- * Checks linearizability independently of the revision check, treating each key as a separate register. Keys with leases are skipped,
- * because they can be deleted without a request.
+ * Checks linearizability independently of the revision check, treating each key as a separate register. Keys
+ * with leases are skipped, because they can be deleted without a request.
  */
 export function checkKeys(operations: readonly Operation[]): number {
   const leased = new Set(
     operations.flatMap(({ request }) => (request.type === 'put' && request.lease !== 0 ? [request.key] : [])),
   );
-  // Keys with leases are not checked. Also skip every key that a transaction can write, because a put in a transaction may attach a lease.
+  // Keys with leases are not checked. Also skip every key that a transaction can write, because a put in a
+  // transaction may attach a lease.
   for (const { request } of operations)
     if (request.type === 'txn') for (const { key } of writesOf(request.txn)) leased.add(key);
   const valueOf = valuesByRevision(operations);
@@ -103,7 +109,10 @@ export function checkKeys(operations: readonly Operation[]): number {
   return checked;
 }
 
-/** Maps `key/modRevision` to the value that clients saw. This is needed because a compare-and-set expects a revision instead of a value. */
+/**
+ * Maps `key/modRevision` to the value that clients saw. This is needed because a compare-and-set expects a
+ * revision instead of a value.
+ */
 function valuesByRevision(operations: readonly Operation[]): Map<string, string> {
   const values = new Map<string, string>();
   for (const { answer } of operations) {

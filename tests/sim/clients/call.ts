@@ -27,7 +27,10 @@ import type { Running } from '../world/sim-node.ts';
 import type { Answer, Request, Seen } from './operation.ts';
 import { text } from './received.ts';
 
-/** The part of etcd's API that the clients use, provided by a simulated member or by a connection to a real one. */
+/**
+ * The part of etcd's API that the clients use, provided by a simulated member or by a connection to a real
+ * one.
+ */
 export interface Store {
   put(request: PutRequest): Promise<Init<PutResponse>>;
   deleteRange(request: DeleteRangeRequest): Promise<Init<DeleteRangeResponse>>;
@@ -132,8 +135,8 @@ const UNCERTAIN: ReadonlySet<EtcdError['reason']> = new Set([
 ]);
 
 /**
- * Fills in all missing fields by encoding and decoding the request, because members expect decoded messages, in which every field is
- * present.
+ * Fills in all missing fields by encoding and decoding the request, because members expect decoded messages,
+ * in which every field is present.
  */
 export function txnRequest(request: Init<TxnRequest>): TxnRequest {
   return txnCodec.decode(txnCodec.encode(request));

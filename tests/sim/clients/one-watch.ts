@@ -15,7 +15,10 @@ const RANGES = [
   ['e0', 'e9'],
 ] as const;
 
-/** One watch of a client, which may be recreated on several streams over time. Checks that the watch receives the right events. */
+/**
+ * One watch of a client, which may be recreated on several streams over time. Checks that the watch receives
+ * the right events.
+ */
 export class OneWatch {
   readonly name: string;
   readonly #check: WatchCheck;

@@ -5,7 +5,10 @@ export type Request =
   | { readonly type: 'put'; readonly key: string; readonly value: string; readonly lease: number }
   | ({ readonly type: 'delete' } & Keys)
   | ({ readonly type: 'get'; readonly serializable: boolean } & Keys)
-  /** Puts the value if the key's mod revision is as expected (0 means that the key does not exist), and reads the key otherwise. */
+  /**
+   * Puts the value if the key's mod revision is as expected (0 means that the key does not exist), and reads
+   * the key otherwise.
+   */
   | { readonly type: 'cas'; readonly key: string; readonly expected: number; readonly value: string }
   | { readonly type: 'grant'; readonly lease: number; readonly ttlSeconds: number }
   | { readonly type: 'keep-alive'; readonly lease: number }
@@ -37,8 +40,8 @@ export interface Answer {
 }
 
 /**
- * The outcome of a request. `refused` means that the request had no effect. `unknown` means that it may have taken effect, may still do so
- * later, or may never do so.
+ * The outcome of a request. `refused` means that the request had no effect. `unknown` means that it may have
+ * taken effect, may still do so later, or may never do so.
  */
 export type Outcome = 'pending' | 'ok' | 'refused' | 'unknown';
 
@@ -80,7 +83,10 @@ export function describeRequest(request: Request | RichRequest): string {
   }
 }
 
-/** State that all clients of one store share: the leases that they can attach keys to, and the newest revision that any client has seen. */
+/**
+ * State that all clients of one store share: the leases that they can attach keys to, and the newest revision
+ * that any client has seen.
+ */
 export interface Shared {
   readonly leases: number[];
   revision: number;

@@ -35,8 +35,8 @@ export function receivedFrom(response: Init<WatchResponse>): Received {
 }
 
 /**
- * Returns the next revision that a watch expects after this response. The watch has received all earlier revisions. Returns 0 for a watch
- * that has not been created yet and has no explicit start revision.
+ * Returns the next revision that a watch expects after this response. The watch has received all earlier
+ * revisions. Returns 0 for a watch that has not been created yet and has no explicit start revision.
  */
 export function nextAfter(next: number, { type, revision, events, compactRevision }: Received): number {
   switch (type) {

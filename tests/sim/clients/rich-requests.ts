@@ -2,7 +2,10 @@ import type { Random } from '@kubelab/component-base';
 import type { Request, Shared } from './operation.ts';
 import type { CompareSpec, OpSpec, PutSpec, RangeSpec, RichRequest, TxnSpec } from './rich-request.ts';
 
-/** Transactions use these separate keys, because the checks that treat a key as a simple register cannot model transactions. */
+/**
+ * Transactions use these separate keys, because the checks that treat a key as a simple register cannot model
+ * transactions.
+ */
 const KEYS = ['t0', 't1', 't2', 't3', 't4', 't5'];
 const END = 't9';
 const DEPTH_MAX = 2;

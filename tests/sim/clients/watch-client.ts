@@ -28,8 +28,8 @@ const REOPEN_MS = 20;
 const WATCHES_MAX = 3;
 
 /**
- * Maintains one stream with several watches, and reconnects to other members after crashes. Every response is compared with the store's
- * history.
+ * Maintains one stream with several watches, and reconnects to other members after crashes. Every response is
+ * compared with the store's history.
  */
 export class WatchClient {
   readonly name: string;
@@ -82,7 +82,10 @@ export class WatchClient {
     );
   }
 
-  /** Cancels a random watch. Once the member confirms the cancellation, the watch is recreated from the same revision. */
+  /**
+   * Cancels a random watch. Once the member confirms the cancellation, the watch is recreated from the same
+   * revision.
+   */
   cancelOne(): void {
     const stream = this.#stream;
     const watch = this.#watches[this.#world.random.int(this.#watches.length)];
@@ -139,7 +142,10 @@ export class WatchClient {
     });
   }
 
-  /** Called on the etcd member's side of the stream to send a response. Returns false if the client is not keeping up. */
+  /**
+   * Called on the etcd member's side of the stream to send a response. Returns false if the client is not
+   * keeping up.
+   */
   #sent(stream: Stream, response: Init<WatchResponse>): boolean {
     const { timeline, random } = this.#world;
     const dueMs = Math.max(stream.lastDueMs, timeline.nowMs + 0.3 * (0.5 + random.float()));
@@ -155,7 +161,10 @@ export class WatchClient {
     return false;
   }
 
-  /** Handles a response. A `watchId` of -1 addresses all watches that exist on the stream when the response arrives. */
+  /**
+   * Handles a response. A `watchId` of -1 addresses all watches that exist on the stream when the response
+   * arrives.
+   */
   #received(stream: Stream, watchId: number, received: Received, isFragment: boolean): void {
     const meant = this.#watches.filter(
       ({ id, isCreated }) => id === watchId || (watchId === -1 && id !== undefined && isCreated),

@@ -55,7 +55,8 @@ export const CLUSTER_BUGS = bugsIn('', {
     'pod-stays-unready': ['inApi !== undefined && inApi.status !== ours.status', '$& && !BUG', 60],
   },
   'controller-manager/src/node-lifecycle/controller.ts': {
-    // Only a change of readiness removes an eviction taint, so a failed write or a new leader leaves it there.
+    // Only a change of readiness removes an eviction taint, so a failed write or a new leader leaves it
+    // there.
     'taint-stays': [
       'const waitMs = await updateTaints(node);',
       `const isOld = readiness(node) === 'True' && lastReadiness.get(name) === 'True' && hasEvictionTaint(node);

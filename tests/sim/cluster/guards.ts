@@ -1,11 +1,12 @@
 /**
- * The guards against races in the controllers and the scheduler: explicit preconditions, and code whose comment
- * names a stale cache, another writer, a reused name or an unknown result. Each edit disables one while `BUG` is true.
+ * The guards against races in the controllers and the scheduler: explicit preconditions, and code whose
+ * comment names a stale cache, another writer, a reused name or an unknown result. Each edit disables one
+ * while `BUG` is true.
  */
 
 /**
- * Replacements by file and by name. In `to`, `$&` stands for `from`, and the code must behave as before while `BUG`
- * is false. `seed` is a seed that finds the bug, and is tried first.
+ * Replacements by file and by name. In `to`, `$&` stands for `from`, and the code must behave as before while
+ * `BUG` is false. `seed` is a seed that finds the bug, and is tried first.
  */
 export type Edits = Record<string, Record<string, readonly [from: string, to: string, seed?: number]>>;
 

@@ -129,7 +129,8 @@ export const WORKLOADS: Readonly<Record<string, (world: World) => Manifest[]>> =
     ];
   },
   StatefulSet(world) {
-    // The first two classes are provisioned. The others bind to existing volumes: at once, or in the scheduler.
+    // The first two classes are provisioned. The others bind to existing volumes: at once, or in the
+    // scheduler.
     const storageClassName = world.pick(['standard', 'shared', 'manual', 'manual-late']);
     const policy = () => world.pick(['Retain', 'Delete']);
     const { volumes, claim } = storage(storageClassName);

@@ -16,7 +16,10 @@ const STORAGE = ['persistentvolumeclaims', 'persistentvolumes'];
 /** Injects one fault, and resolves when it is over. It calls `tell` if it found something to break. */
 type Fault = (tell: (target: string, forMs?: number) => void) => Promise<void>;
 
-/** Returns a function that injects a random fault. The faults are dealt like shuffled cards, so that each seed has many types. */
+/**
+ * Returns a function that injects a random fault. The faults are dealt like shuffled cards, so that each seed
+ * has many types.
+ */
 export function nemesis(world: World, cluster: Cluster, state: State, user: User) {
   const { api, apiservers, clocks, etcd, network, nodes, processes } = cluster;
   const named = (name?: string) => processes.find((one) => one.name === name);

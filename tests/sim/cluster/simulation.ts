@@ -27,7 +27,9 @@ export interface ClusterResult {
   readonly writeCount: number;
   /** The time from the end of the last fault to the last write. */
   readonly convergedMs: number;
-  /** For each node that was killed in a healthy cluster, the time until its pods were Ready on other nodes. */
+  /**
+   * For each node that was killed in a healthy cluster, the time until its pods were Ready on other nodes.
+   */
   readonly recoveriesMs: readonly number[];
   readonly counts: Readonly<Record<string, number>>;
   readonly digest: string;
@@ -48,7 +50,10 @@ interface Scene {
   readonly state: State;
 }
 
-/** Runs one seed. Multiples of 3 run a race. Of the others, multiples of 20 only kill nodes, and multiples of 7 use the timings of Kubernetes. */
+/**
+ * Runs one seed. Multiples of 3 run a race. Of the others, multiples of 20 only kill nodes, and multiples of
+ * 7 use the timings of Kubernetes.
+ */
 export async function simulateCluster(seed: number, onLine?: LineListener): Promise<ClusterResult> {
   const world = new World(seed, onLine);
   const race = seed % 3 === 0 ? RACES.at((seed / 3 - 1) % RACES.length) : undefined;
@@ -113,7 +118,9 @@ async function injectFaults({ world, cluster, state }: Scene, user: User): Promi
   await Promise.all(running);
 }
 
-/** Like the `heal` benchmark: kills the busiest node, waits for its pods to be replaced, and starts it again. */
+/**
+ * Like the `heal` benchmark: kills the busiest node, waits for its pods to be replaced, and starts it again.
+ */
 async function killNodes(
   { world, cluster, state }: Scene,
   rounds: number,

@@ -27,7 +27,9 @@ export function nameOf({ kind, metadata: { namespace, name } }: KubeObject): str
   return `${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
 }
 
-/** The true state of the cluster, which is taken from etcd's commits and so depends on no component's cache. */
+/**
+ * The true state of the cluster, which is taken from etcd's commits and so depends on no component's cache.
+ */
 export class State {
   readonly byUid = new Map<string, KubeObject>();
   /** The keys with which the API server reserves Service addresses and node ports. */

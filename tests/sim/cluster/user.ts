@@ -46,7 +46,9 @@ const BROKEN = { [`${HOLLOW}pull-error`]: 'not found', [`${HOLLOW}oom-after-seco
 /** The annotation of a pod that the user deletes when the faults have ended. */
 export const TEMPORARY = 'example.test/temporary';
 
-/** An administrator who changes workloads through the API. The checks never assume that a request succeeded. */
+/**
+ * An administrator who changes workloads through the API. The checks never assume that a request succeeded.
+ */
 export class User {
   readonly #world: World;
   readonly #cluster: Cluster;
@@ -87,8 +89,8 @@ export class User {
   }
 
   /**
-   * As in Kubernetes, a scheduler with a stale cache can mistake a new claim for a deleted, bound claim of the
-   * same name. It then binds the pod without choosing a volume, so the pod never starts.
+   * As in Kubernetes, a scheduler with a stale cache can mistake a new claim for a deleted, bound claim of
+   * the same name. It then binds the pod without choosing a volume, so the pod never starts.
    */
   #watchReplacedClaims(): void {
     const state = this.#state;
@@ -209,7 +211,8 @@ export class User {
     for (const pod of state.all(Pod))
       if (!controllerOf(pod) && claimNamesOf(pod).some((name) => blockingClaims.includes(name)))
         await this.#delete('delete a pod that blocks a deletion', Pod, pod);
-    // As in Kubernetes, a pod in foreground deletion waits for the claim that it owns, which waits for the pod.
+    // As in Kubernetes, a pod in foreground deletion waits for the claim that it owns, which waits for the
+    // pod.
     for (const pod of state.all(Pod))
       if (
         pod.metadata.finalizers?.includes('foregroundDeletion') &&
@@ -218,7 +221,8 @@ export class User {
         await this.send('remove a finalizer', nameOf(pod), (client) =>
           client.patch(Pod, pod.metadata, { metadata: { finalizers: null } }, { type: 'merge' }),
         );
-    // As in Kubernetes, a `Recreate` Deployment stalls if it is scaled while several ReplicaSets have replicas.
+    // As in Kubernetes, a `Recreate` Deployment stalls if it is scaled while several ReplicaSets have
+    // replicas.
     for (const deployment of state.all(Deployment)) {
       const { strategy, replicas } = deployment.spec;
       const active = state.ownedBy(deployment, ReplicaSet).filter(({ spec }) => spec.replicas !== 0);
@@ -278,7 +282,9 @@ export class User {
     return this.#delete('delete a dead node', Node, node, { preconditions: { uid: node.metadata.uid } });
   }
 
-  /** Creates an urgent pod that needs a whole node, and asks for a full one. If none is full, fills one first. */
+  /**
+   * Creates an urgent pod that needs a whole node, and asks for a full one. If none is full, fills one first.
+   */
   async #preempt(): Promise<boolean> {
     const findFull = () =>
       this.#state.all(Pod).find(({ spec }) => spec.nodeName && spec.containers[0]?.resources?.requests);
@@ -290,12 +296,15 @@ export class User {
     return await this.createPod(URGENT, { priorityClassName: URGENT, nodeSelector }, WHOLE_NODE);
   }
 
-  /** Changes an object behind the back of the controller that owns it. The controller must repair the damage. */
+  /**
+   * Changes an object behind the back of the controller that owns it. The controller must repair the damage.
+   */
   async #editOwned(): Promise<void> {
     const world = this.#world;
     const edits = (type: ResourceType, patch: object) =>
       this.#owned(type).map((object) => ({ type, object, patch }));
-    // A pod with another label no longer matches its owner's selector, as when someone takes it out to debug it.
+    // A pod with another label no longer matches its owner's selector, as when someone takes it out to debug
+    // it.
     const relabel = { metadata: { labels: { app: 'debug' }, annotations: { [TEMPORARY]: '' } } };
     const choices = [
       edits(ReplicaSet, { spec: { replicas: world.random.int(4) } }),
@@ -387,7 +396,9 @@ export class User {
     );
   }
 
-  /** Returns whether the request succeeded. An invalid manifest is a bug in the simulation, and fails the run. */
+  /**
+   * Returns whether the request succeeded. An invalid manifest is a bug in the simulation, and fails the run.
+   */
   async send(
     action: string,
     detail: string,

@@ -38,7 +38,10 @@ interface Telling {
   readonly heardMs?: number;
 }
 
-/** Builds the observations of two puts, as reported by two members. A test can override any part with wrong data. */
+/**
+ * Builds the observations of two puts, as reported by two members. A test can override any part with wrong
+ * data.
+ */
 function story({
   members = { m1: [A, B], m2: [A, B] },
   operations,

@@ -11,7 +11,9 @@ import type { WatchedRange } from './real-watch.ts';
 
 /** Everything observed on a real cluster between two moments at which it was idle. */
 export interface Observations {
-  /** `base` is the store's revision at the beginning, when it was empty. `last` is its revision at the end. */
+  /**
+   * `base` is the store's revision at the beginning, when it was empty. `last` is its revision at the end.
+   */
   readonly base: number;
   readonly last: number;
   readonly operations: readonly Operation[];
@@ -33,7 +35,10 @@ export interface Sums {
   readonly keysSearched: number;
 }
 
-/** Checks that all observations are consistent with each other, and returns summary counts. Throws `Violation` if they are not. */
+/**
+ * Checks that all observations are consistent with each other, and returns summary counts. Throws `Violation`
+ * if they are not.
+ */
 export function accountsOf(story: Observations): Sums {
   const { base, last, operations, reportedHistory } = story;
   const revisions = new Revisions(base);
@@ -54,7 +59,10 @@ export function accountsOf(story: Observations): Sums {
   };
 }
 
-/** Checks that no lease expired early. A delay in observing a change only makes an expiry look later, so it cannot cause a false alarm. */
+/**
+ * Checks that no lease expired early. A delay in observing a change only makes an expiry look later, so it
+ * cannot cause a false alarm.
+ */
 function checkLeases({ base, last, operations, reportedHistory }: Observations, revisions: Revisions): void {
   const promises = new LeasePromises();
   for (const operation of operations) promises.asked(operation);
@@ -80,7 +88,10 @@ function checkWatches({ watches, last, compactedMax }: Observations, revisions: 
   return eventCount;
 }
 
-/** Reports whether a response falls within the observed period, which ends at revision `last`. Later responses are ignored. */
+/**
+ * Reports whether a response falls within the observed period, which ends at revision `last`. Later responses
+ * are ignored.
+ */
 function isWithin({ type, revision, events }: Received, last: number): boolean {
   return type === 'events' ? (events.at(-1)?.revision ?? 0) <= last : type !== 'progress' || revision <= last;
 }

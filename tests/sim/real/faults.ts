@@ -7,7 +7,10 @@ const TOGETHER = [1, 1, 1, 1, 1, 1, 1, 2, 2, 3];
 const LOAD_MS = 350;
 const DOWN_MS = 300;
 
-/** Kills members `count` times without warning, as a power failure would, and restarts them. Returns how often each was killed. */
+/**
+ * Kills members `count` times without warning, as a power failure would, and restarts them. Returns how often
+ * each was killed.
+ */
 export async function killOften(trial: Trial, count: number): Promise<Map<string, number>> {
   const { random, cluster, names } = trial;
   const deaths = new Map(names.map((name) => [name, 0]));
@@ -21,8 +24,8 @@ export async function killOften(trial: Trial, count: number): Promise<Map<string
     done += together;
     await realClock.sleep(random.int(DOWN_MS));
     for (const name of victims) cluster.startMember(name);
-    // In most rounds, wait until the members are up. The other rounds skip the wait, so that the next kill may hit a member while it is
-    // reading its log.
+    // In most rounds, wait until the members are up. The other rounds skip the wait, so that the next kill
+    // may hit a member while it is reading its log.
     if (random.float() < 0.8) for (const name of victims) await trial.answers(name);
   }
   return deaths;
@@ -32,7 +35,10 @@ export async function killOften(trial: Trial, count: number): Promise<Map<string
 const PAUSE_MS = { min: 1500, more: 1000 };
 const RELIEF_MS = 500;
 
-/** Pauses processes with SIGSTOP and resumes them later. The target alternates between the leader and a random member. */
+/**
+ * Pauses processes with SIGSTOP and resumes them later. The target alternates between the leader and a random
+ * member.
+ */
 export async function pauseOften(trial: Trial, count: number): Promise<void> {
   const { random, cluster, names } = trial;
   for (let i = 0; i < count; i++) {
@@ -44,7 +50,9 @@ export async function pauseOften(trial: Trial, count: number): Promise<void> {
   }
 }
 
-/** One kind of network fault. `set` applies it to the connections between the leader and the other members. */
+/**
+ * One kind of network fault. `set` applies it to the connections between the leader and the other members.
+ */
 interface NetworkFault {
   readonly name: string;
   set(network: ProxiedNetwork, leader: string, others: readonly string[]): void;
@@ -107,7 +115,10 @@ export const NETWORK_FAULTS: readonly NetworkFault[] = [
   },
 ];
 
-/** Injects each kind of network fault once. Each fault lasts longer than an election takes, and the network is healed between faults. */
+/**
+ * Injects each kind of network fault once. Each fault lasts longer than an election takes, and the network is
+ * healed between faults.
+ */
 export async function breakNetwork(
   trial: Trial,
   troubles: readonly NetworkFault[] = NETWORK_FAULTS,

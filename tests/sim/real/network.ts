@@ -6,8 +6,8 @@ export const CLIENTS = 'clients';
 const PASS: LinkState = { type: 'pass' };
 
 /**
- * Sends all traffic of members and clients through proxies. Network conditions are set for each direction between two processes, regardless
- * of which side opened the connection.
+ * Sends all traffic of members and clients through proxies. Network conditions are set for each direction
+ * between two processes, regardless of which side opened the connection.
  */
 export class ProxiedNetwork {
   readonly #proxies: TcpProxy[] = [];
@@ -19,7 +19,9 @@ export class ProxiedNetwork {
     this.#pids = pids;
   }
 
-  /** Starts a proxy for `target`, the client or peer URL of the member `name`, and returns the proxy's URL. */
+  /**
+   * Starts a proxy for `target`, the client or peer URL of the member `name`, and returns the proxy's URL.
+   */
   async front(target: string, name: string, side: 'client' | 'peer'): Promise<string> {
     const proxy = await TcpProxy.listen({
       target,

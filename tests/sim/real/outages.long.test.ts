@@ -2,7 +2,10 @@ import { describe, test } from 'node:test';
 import { enoughAnswers, etcd, ours, report } from '../testing/fault-targets.ts';
 import { pauseOften, NETWORK_FAULTS, breakNetwork } from './faults.ts';
 
-/** Tests that pause members or inject network faults. No process exits, so a member can carry on with stale state. */
+/**
+ * Tests that pause members or inject network faults. No process exits, so a member can carry on with stale
+ * state.
+ */
 for (const [target, pauses, troubles] of [
   [ours, 6, NETWORK_FAULTS],
   [etcd, 2, NETWORK_FAULTS.slice(0, 4)],

@@ -33,7 +33,10 @@ const THINK_MS = 12;
 /** Pause after a failure, so that a member that is down does not get too many requests. */
 const FAILED_MS = 60;
 
-/** A client of a real cluster that repeatedly sends a request to any member, waits for the response or gives up, and pauses. */
+/**
+ * A client of a real cluster that repeatedly sends a request to any member, waits for the response or gives
+ * up, and pauses.
+ */
 export class RealClient {
   readonly #options: RealClientOptions;
   readonly #requests: Requests;

@@ -33,8 +33,9 @@ const CREATE_MS = 2000;
 const ALL_WATCHES = -1;
 
 /**
- * A set of watches that share one stream. If the stream is interrupted, they resume on a new stream, possibly on another member, and
- * request exactly the revisions that they missed. Every response is recorded unchanged, so that duplicate and late events can be detected.
+ * A set of watches that share one stream. If the stream is interrupted, they resume on a new stream, possibly
+ * on another member, and request exactly the revisions that they missed. Every response is recorded
+ * unchanged, so that duplicate and late events can be detected.
  */
 export class RealWatch {
   readonly #options: RealWatchOptions;

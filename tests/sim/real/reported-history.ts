@@ -4,14 +4,15 @@ import type { Received } from '../clients/received.ts';
 import { covers } from '../clients/rich-request.ts';
 
 /**
- * The history of the store as its members report it. Each member is watched from the first revision on, across its restarts. All reports
- * are combined into one history, which checks that they agree.
+ * The history of the store as its members report it. Each member is watched from the first revision on,
+ * across its restarts. All reports are combined into one history, which checks that they agree.
  */
 export class ReportedHistory {
   readonly #base: number;
   readonly #byMember = new Map<string, Map<number, ReportedChange[]>>();
   /**
-   * Members whose watch had to be restarted. For a compacted revision, such a member reports only the keys that survived the compaction.
+   * Members whose watch had to be restarted. For a compacted revision, such a member reports only the keys
+   * that survived the compaction.
    */
   readonly #partial = new Set<string>();
   /** The time at which each revision was first reported, on the clients' clock. */
@@ -54,8 +55,8 @@ export class ReportedHistory {
   }
 
   /**
-   * Adds all revisions up to `last` to `into`. Throws `Violation` if no member reported a revision, or if the members' reports for a
-   * revision differ.
+   * Adds all revisions up to `last` to `into`. Throws `Violation` if no member reported a revision, or if the
+   * members' reports for a revision differ.
    */
   write(into: Revisions, last: number): void {
     for (let revision = this.#base + 1; revision <= last; revision++) {

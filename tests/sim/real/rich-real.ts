@@ -4,7 +4,10 @@ import type { Answer, Operation } from '../clients/operation.ts';
 import { hasWritten, rangeOf, textOfRange, textOfTxn, txnOf } from '../clients/rich-call.ts';
 import type { OpSpec, RichRequest } from '../clients/rich-request.ts';
 
-/** The complex requests that an ordinary client can make. Administrative requests and requests that need authentication are excluded. */
+/**
+ * The complex requests that an ordinary client can make. Administrative requests and requests that need
+ * authentication are excluded.
+ */
 export type RichAsked = Extract<RichRequest, { type: 'txn' | 'range' | 'time-to-live' | 'leases' }>;
 
 export function isRichAsked(request: Operation['request']): request is RichAsked {
@@ -40,7 +43,10 @@ export async function callRich(
   }
 }
 
-/** Whether the request reads at a revision older than `revision`. The observed history does not cover those older revisions. */
+/**
+ * Whether the request reads at a revision older than `revision`. The observed history does not cover those
+ * older revisions.
+ */
 export function readsBefore(request: RichAsked, revision: number): boolean {
   const reads = (op: OpSpec): boolean => {
     if (op.op === 'range') return op.revision > 0 && op.revision < revision;

@@ -2,8 +2,8 @@ import { connect, createServer, type Server, type Socket } from 'node:net';
 import { realClock } from '@kubelab/component-base';
 
 /**
- * The state of a connection. With `blackhole`, bytes are held back until the state changes, as on a network where TCP keeps retransmitting.
- * With `drop`, connections are closed and new ones are refused.
+ * The state of a connection. With `blackhole`, bytes are held back until the state changes, as on a network
+ * where TCP keeps retransmitting. With `drop`, connections are closed and new ones are refused.
  */
 export type LinkState =
   { readonly type: 'pass' | 'blackhole' | 'drop' } | { readonly type: 'delay'; readonly delayMs: number };
@@ -19,7 +19,9 @@ export interface TcpProxyOptions {
   readonly linkStateOf: (client: string, way: Way) => LinkState;
 }
 
-/** Forwards TCP connections to one target, and simulates the network conditions that `linkStateOf` returns. */
+/**
+ * Forwards TCP connections to one target, and simulates the network conditions that `linkStateOf` returns.
+ */
 export class TcpProxy {
   readonly #options: TcpProxyOptions;
   readonly #server: Server;
@@ -114,7 +116,10 @@ class Pair {
   }
 }
 
-/** A queue for the data in transit in one direction of a connection. The data stays in order even if the delay changes. */
+/**
+ * A queue for the data in transit in one direction of a connection. The data stays in order even if the delay
+ * changes.
+ */
 class Line {
   readonly #linkState: () => LinkState;
   readonly #waiting: { readonly dueMs: number; readonly fn: () => void }[] = [];

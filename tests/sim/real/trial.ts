@@ -22,12 +22,15 @@ export interface TrialOptions {
   /** Number of newest revisions that compactions keep. Infinity turns them off. */
   readonly compactLag?: number;
   /**
-   * The fraction of requests that are complex; default 0.3. Use 0 for a store whose sorted ranges break ties differently from etcd-lite.
+   * The fraction of requests that are complex; default 0.3. Use 0 for a store whose sorted ranges break ties
+   * differently from etcd-lite.
    */
   readonly richShare?: number;
   /** Whether watches request progress notifications. Some etcd releases send the notification too early. */
   readonly asksProgress?: boolean;
-  /** Whether to check that no lease expires before its TTL, even after a leader was paused. Defaults to true. */
+  /**
+   * Whether to check that no lease expires before its TTL, even after a leader was paused. Defaults to true.
+   */
   readonly keepsLeases?: boolean;
 }
 
@@ -41,7 +44,10 @@ const LEASE_SECONDS = 2;
 const AFTERMATH_MS = 8000;
 const SETTLE_MS = 60_000;
 
-/** A real cluster under load. Faults are injected, the cluster recovers, and all observations are then checked. */
+/**
+ * A real cluster under load. Faults are injected, the cluster recovers, and all observations are then
+ * checked.
+ */
 export class Trial {
   readonly cluster: ProcessCluster;
   readonly network: ProxiedNetwork;
@@ -98,8 +104,8 @@ export class Trial {
   }
 
   /**
-   * Empties the store, starts clients and watches, runs `injectFaults`, waits for the recovery, and checks all observations. Throws
-   * `Violation`.
+   * Empties the store, starts clients and watches, runs `injectFaults`, waits for the recovery, and checks
+   * all observations. Throws `Violation`.
    */
   async chapter(injectFaults: () => Promise<void>): Promise<Sums> {
     const base = await this.#sweep();
@@ -197,7 +203,10 @@ export class Trial {
     );
   }
 
-  /** Starts one watch per member to record that member's whole history, and some more watches that switch between members. */
+  /**
+   * Starts one watch per member to record that member's whole history, and some more watches that switch
+   * between members.
+   */
   #watch(from: number, reportedHistory: ReportedHistory): RealWatch[] {
     const { random } = this;
     const options = { clock: realClock, random };
@@ -252,7 +261,9 @@ export class Trial {
     return over;
   }
 
-  /** Waits until all members are running, agree, and have reported everything. Resolves to the last revision. */
+  /**
+   * Waits until all members are running, agree, and have reported everything. Resolves to the last revision.
+   */
   async #settle(
     clients: readonly RealClient[],
     watches: readonly RealWatch[],
@@ -302,8 +313,8 @@ export class Trial {
           .map(({ hash, compactRevision }) => `${hash} compacted at ${compactRevision}`)
           .join(', ');
         const [first] = hashes;
-        // The members do not all compact at the same time. Their hashes can only be compared once they have all compacted to the same
-        // revision.
+        // The members do not all compact at the same time. Their hashes can only be compared once they have
+        // all compacted to the same revision.
         if (!hashes.every(({ compactRevision }) => compactRevision === first?.compactRevision))
           return undefined;
         return { isSame: hashes.every(({ hash }) => hash === first?.hash) };

@@ -10,7 +10,8 @@ export async function holderOf(port: number, pids: readonly number[]): Promise<n
 
 async function inodeOf(port: number): Promise<string | undefined> {
   const wanted = `:${port.toString(16).toUpperCase().padStart(4, '0')}`;
-  // Search the IPv6 table too, because it lists the IPv4 connections of programs that listen on both IP families.
+  // Search the IPv6 table too, because it lists the IPv4 connections of programs that listen on both IP
+  // families.
   for (const table of ['/proc/net/tcp', '/proc/net/tcp6']) {
     const text = await readFile(table, 'utf8').catch(() => '');
     for (const line of text.split('\n').slice(1)) {

@@ -11,11 +11,12 @@ type Body = Parameters<Member['propose']>[0];
 const get = (key: string) => ({ type: 'get', key, end: undefined, serializable: true }) as const;
 
 /**
- * Regression tests for etcd bugs that made members diverge or let a deposed leader act. Each test would fail if etcd-lite had the same bug.
+ * Regression tests for etcd bugs that made members diverge or let a deposed leader act. Each test would fail
+ * if etcd-lite had the same bug.
  */
 describe('consistency regressions', () => {
-  // etcd's bug: users and roles from a snapshot were written to the store but not to the permission cache. The member then rejected entries
-  // that other members applied.
+  // etcd's bug: users and roles from a snapshot were written to the store but not to the permission cache.
+  // The member then rejected entries that other members applied.
   test('etcd 14571: a member enforces users and roles that it received in a snapshot', () =>
     Lab.run(
       async (lab) => {
@@ -64,8 +65,8 @@ describe('consistency regressions', () => {
       { snapshotCount: 5 },
     ));
 
-  // etcd's bug: only the member that received a transaction validated its reads. That member could then reject a transaction that the
-  // others applied.
+  // etcd's bug: only the member that received a transaction validated its reads. That member could then
+  // reject a transaction that the others applied.
   test('etcd 18667: a transaction that reads a compacted revision is rejected by all members or by none', () =>
     Lab.run(async (lab) => {
       const { leader } = lab;
@@ -79,7 +80,8 @@ describe('consistency regressions', () => {
           ],
         });
       let refused = 0;
-      // Send the compaction and the transactions at the same moment, so that the revision still exists when the transactions are accepted.
+      // Send the compaction and the transactions at the same moment, so that the revision still exists when
+      // the transactions are accepted.
       for (const node of [...lab.nodes, ...lab.nodes]) {
         const readRevision = revision - 2;
         const compact = lab.begin(leader, ({ kv }) => kv.compact({ revision: revision - 1, physical: true }));
@@ -118,7 +120,8 @@ describe('consistency regressions', () => {
     }
   };
 
-  // The bug in etcd was that the new leader accepted lease revocations from any member, including the deposed leader.
+  // The bug in etcd was that the new leader accepted lease revocations from any member, including the deposed
+  // leader.
   test('etcd 15247, 12528: a leader that was deposed while paused does not revoke a lease that the new leader has renewed', () =>
     Lab.run(async (lab) => {
       const { lease, old } = await leased(lab);

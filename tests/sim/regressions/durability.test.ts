@@ -10,8 +10,8 @@ const ALONE = { nodeCount: 1, snapshotCount: 2 };
 const TEARINGS: readonly Tearing[] = ['all-lost', 'some-lost', 'none-lost'];
 
 /**
- * Writes `count` consecutive numbers to the key `n`, starting at `first`. Stops early if the machine crashes. Returns the numbers whose
- * writes were acknowledged.
+ * Writes `count` consecutive numbers to the key `n`, starting at `first`. Stops early if the machine crashes.
+ * Returns the numbers whose writes were acknowledged.
  */
 async function putUntilCrash(lab: Lab, node: SimNode, first: number, count: number): Promise<number[]> {
   const acknowledged: number[] = [];
@@ -40,9 +40,13 @@ async function valuesOf(lab: Lab, node: SimNode): Promise<number[]> {
   return eventsOf(watch.received).map((event) => Number(/=(\d+)@/.exec(event)?.[1]));
 }
 
-/** Regression tests for etcd's crash recovery bugs. Each scenario would fail with the bug that it is named after. */
+/**
+ * Regression tests for etcd's crash recovery bugs. Each scenario would fail with the bug that it is named
+ * after.
+ */
 describe('durability regressions', () => {
-  // etcd's bug: the applied index was not stored together with its data, so entries were skipped or applied twice.
+  // etcd's bug: the applied index was not stored together with its data, so entries were skipped or applied
+  // twice.
   test('etcd issue 13766: after a crash at any disk operation, each write is applied exactly once', async () => {
     for (let operation = 0; operation < 45; operation++) {
       const tearing = TEARINGS[operation % 3] ?? 'all-lost';
@@ -75,7 +79,8 @@ describe('durability regressions', () => {
     }
   });
 
-  // The bug in etcd: a single-member cluster responded as soon as Raft had committed the entry, before the log was synced to disk.
+  // The bug in etcd: a single-member cluster responded as soon as Raft had committed the entry, before the
+  // log was synced to disk.
   test('etcd 14370: a single member acknowledges nothing before it is durable', () =>
     Lab.run(
       async (lab) => {
@@ -106,7 +111,8 @@ describe('durability regressions', () => {
       { nodeCount: 1 },
     ));
 
-  // etcd's bug: defragmentation committed the data but not the applied index, so entries were applied a second time after a crash.
+  // etcd's bug: defragmentation committed the data but not the applied index, so entries were applied a
+  // second time after a crash.
   test('etcd 14685: a crash during defragmentation applies nothing twice', async () => {
     for (let operation = 0; operation < 12; operation++) {
       await Lab.run(
@@ -131,8 +137,8 @@ describe('durability regressions', () => {
     }
   });
 
-  // etcd's bug: compaction removed the newest revision from disk if that revision was a deletion. After a crash, etcd then reused the
-  // revision number.
+  // etcd's bug: compaction removed the newest revision from disk if that revision was a deletion. After a
+  // crash, etcd then reused the revision number.
   test('etcd 17780: the revision never decreases after a crash while compacting a deletion', async () => {
     for (let operation = 0; operation < 40; operation++) {
       const tearing = TEARINGS[operation % 3] ?? 'all-lost';

@@ -19,10 +19,13 @@ async function write(lab: Lab, node: SimNode, key: string, count: number): Promi
   return revision;
 }
 
-/** Regression tests for etcd's watch bugs. Each test is named after a bug, and would fail if that bug were present. */
+/**
+ * Regression tests for etcd's watch bugs. Each test is named after a bug, and would fail if that bug were
+ * present.
+ */
 describe('watch regressions', () => {
-  // The bug in etcd: it sent the progress notification immediately, with the store's current revision, although watches on the stream still
-  // had undelivered events.
+  // The bug in etcd: it sent the progress notification immediately, with the store's current revision,
+  // although watches on the stream still had undelivered events.
   test('etcd 15220: a requested progress notification does not overtake pending events on a slow stream', () =>
     Lab.run(async (lab) => {
       const node = lab.leader;
@@ -53,8 +56,8 @@ describe('watch regressions', () => {
       assert.equal(watch.received[1]?.revision, 6);
     }));
 
-  // etcd's bug: after an isolated member received the leader's snapshot, its watches restarted from revisions that they had already
-  // delivered.
+  // etcd's bug: after an isolated member received the leader's snapshot, its watches restarted from revisions
+  // that they had already delivered.
   test('etcd 15271: a watch on a member that catches up from a snapshot resumes where it was', () =>
     Lab.run(async (lab) => {
       const away = must(lab.followers[0]);
@@ -82,7 +85,8 @@ describe('watch regressions', () => {
       );
     }, SNAPSHOTS));
 
-  // In etcd, keys that a transaction wrote out of order appeared twice in the read buffer, so reading the history returned duplicates.
+  // In etcd, keys that a transaction wrote out of order appeared twice in the read buffer, so reading the
+  // history returned duplicates.
   test('etcd 17247: reading history during concurrent transactions returns each change once', () =>
     Lab.run(async (lab) => {
       const node = lab.leader;
@@ -107,7 +111,8 @@ describe('watch regressions', () => {
       for (const watch of watches) assert.deepEqual(eventsOf(watch.received), want.flat());
     }));
 
-  // etcd's bug: when watches fell behind on a slow stream, a compaction could silently remove their pending events.
+  // etcd's bug: when watches fell behind on a slow stream, a compaction could silently remove their pending
+  // events.
   test('etcd 17529: each of many watches on a slow stream gets every event or a compaction error', () =>
     Lab.run(async (lab) => {
       const node = lab.leader;
@@ -179,7 +184,8 @@ describe('watch regressions', () => {
       }
     }, SNAPSHOTS));
 
-  // etcd's bug: restoring a snapshot lowered the start revision of watches that were waiting for a future revision.
+  // etcd's bug: restoring a snapshot lowered the start revision of watches that were waiting for a future
+  // revision.
   test('etcd 20221: a watch from a future revision gets no earlier events after a snapshot restore', () =>
     Lab.run(async (lab) => {
       const away = must(lab.followers[0]);

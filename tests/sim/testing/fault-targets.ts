@@ -6,8 +6,8 @@ import type { Sums } from '../real/accounts.ts';
 import { Trial, type TrialOptions } from '../real/trial.ts';
 
 /**
- * A store that the fault tests run against as real processes: etcd-lite, or the installed etcd. Running the same checks on etcd shows that
- * they demand nothing impossible.
+ * A store that the fault tests run against as real processes: etcd-lite, or the installed etcd. Running the
+ * same checks on etcd shows that they demand nothing impossible.
  */
 export interface FaultTarget {
   readonly name: string;
@@ -22,8 +22,9 @@ const FLAGS = ['--snapshot-count=300'];
 
 export const ours: FaultTarget = target('etcd-lite', false, {});
 /**
- * etcd 3.4 responds to progress requests too early (issue 15220), loses deletions at the compacted revision (19179), and lets a paused
- * leader revoke leases that were renewed on other members (15247). These checks are therefore skipped for etcd.
+ * etcd 3.4 responds to progress requests too early (issue 15220), loses deletions at the compacted revision
+ * (19179), and lets a paused leader revoke leases that were renewed on other members (15247). These checks
+ * are therefore skipped for etcd.
  */
 export const etcd: FaultTarget = target('etcd', isInstalled('etcd') ? false : 'no etcd on this machine', {
   program: ['etcd'],
@@ -41,7 +42,10 @@ function target(name: string, skip: string | false, own: Partial<TrialOptions>):
 
 const ANSWERS_MIN = 50;
 
-/** Waits until the clients have made enough requests to check. On a busy machine, the faults may finish before that. */
+/**
+ * Waits until the clients have made enough requests to check. On a busy machine, the faults may finish before
+ * that.
+ */
 export async function enoughAnswers(trial: Trial): Promise<void> {
   await eventually('enough requests are answered', () => trial.answeredCount > ANSWERS_MIN, 60_000);
 }

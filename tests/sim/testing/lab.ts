@@ -38,8 +38,8 @@ export class Lab {
   readonly #makeNode: (name: string) => SimNode;
   readonly network: SimNetwork;
   /**
-   * Called when a member sends a message, before it is delivered. A test can disconnect the member at this point, so that the message never
-   * arrives.
+   * Called when a member sends a message, before it is delivered. A test can disconnect the member at this
+   * point, so that the message never arrives.
    */
   onSent: (message: Message) => void = () => undefined;
   readonly #failures: unknown[] = [];

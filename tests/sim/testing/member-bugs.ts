@@ -110,7 +110,10 @@ export const MEMBER_BUGS: readonly PlantedBug[] = [
   },
 ];
 
-/** Bugs that only a specific test scenario triggers reliably. `title` identifies that scenario in `transfer.test.ts`. */
+/**
+ * Bugs that only a specific test scenario triggers reliably. `title` identifies that scenario in
+ * `transfer.test.ts`.
+ */
 export const SCENARIO_BUGS: readonly (PlantedBug & { readonly title: string })[] = [
   {
     name: 'a member cannot respond to a leader that was added after its last applied entry',

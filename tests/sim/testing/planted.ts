@@ -15,7 +15,10 @@ import { join, resolve } from 'node:path';
 /** A bug to insert into one line of the store. `from` must occur exactly once in the file. */
 export interface PlantedBug {
   readonly name: string;
-  /** A seed that is known to detect the bug. It is tried first, to avoid a search. A code change may make it stop working. */
+  /**
+   * A seed that is known to detect the bug. It is tried first, to avoid a search. A code change may make it
+   * stop working.
+   */
   readonly seed?: number;
   /** Path below `packages/`. */
   readonly file: string;
@@ -55,7 +58,10 @@ export class SourceCopy {
     }
   }
 
-  /** Runs the simulation with the planted bug, using seeds 1 to `seedMax`. Returns undefined if no seed exposes the bug. */
+  /**
+   * Runs the simulation with the planted bug, using seeds 1 to `seedMax`. Returns undefined if no seed
+   * exposes the bug.
+   */
   find(bug: PlantedBug | undefined, seedMax: number, timeoutMs: number): Finding | undefined {
     const seed = bug?.seed;
     const tryKnownSeed = () => (seed === undefined ? undefined : this.#search(seed, seed, timeoutMs));
@@ -77,12 +83,16 @@ export class SourceCopy {
     }
   }
 
-  /** Applies `bug` and runs the tests in `file` that match the pattern `titles`. Returns true if any of them fails. */
+  /**
+   * Applies `bug` and runs the tests in `file` that match the pattern `titles`. Returns true if any of them
+   * fails.
+   */
   fails(bug: Omit<PlantedBug, 'name'> | undefined, file: string, titles: string): boolean {
     const path = join(this.#folder, 'tests/sim', file);
     return this.#with(bug, () => {
       const args = ['--test', '--test-reporter=tap', `--test-name-pattern=${titles}`, path];
-      // Remove NODE_TEST_CONTEXT, because the test runner would otherwise treat the process as one of its children and run nothing.
+      // Remove NODE_TEST_CONTEXT, because the test runner would otherwise treat the process as one of its
+      // children and run nothing.
       const { NODE_TEST_CONTEXT: _, ...env } = process.env;
       const { stdout, status } = spawnSync(process.execPath, args, { encoding: 'utf8', env });
       if (!/^# tests [1-9]/m.test(stdout)) throw new Error(`no test ran: ${stdout.slice(-1000)}`);
@@ -115,7 +125,8 @@ export class SourceCopy {
         text: words.at(-1) ?? '',
       };
     }
-    // Throw on any other output. It means that the modified code did not run, which must not count as detecting the bug.
+    // Throw on any other output. It means that the modified code did not run, which must not count as
+    // detecting the bug.
     if (stderr !== '' || !stdout.includes(`seed ${seedMax}: `) || /^replay/m.test(stdout))
       throw new Error(`the search itself failed: ${stderr}${stdout.slice(-1000)}`);
     return undefined;

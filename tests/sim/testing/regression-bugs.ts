@@ -12,7 +12,8 @@ const MEMBER = 'etcd-lite/src/shell/member.ts';
 const STORE = 'etcd-lite/src/core/mvcc/mvcc-store.ts';
 
 /**
- * Known etcd bugs, deliberately added to etcd-lite. Each is the same mistake as in etcd, or the closest one that etcd-lite's code allows.
+ * Known etcd bugs, deliberately added to etcd-lite. Each is the same mistake as in etcd, or the closest one
+ * that etcd-lite's code allows.
  */
 export const REGRESSION_BUGS: readonly RegressionBug[] = [
   {

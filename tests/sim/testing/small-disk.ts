@@ -11,7 +11,9 @@ export class SmallDisk {
     this.folder = folder;
   }
 
-  /** Mounts a tmpfs of this size. Returns undefined if this process is not permitted to mount file systems. */
+  /**
+   * Mounts a tmpfs of this size. Returns undefined if this process is not permitted to mount file systems.
+   */
   static mount(bytes: number): SmallDisk | undefined {
     const folder = mkdtempSync(join(tmpdir(), 'small-disk-'));
     try {

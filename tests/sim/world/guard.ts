@@ -1,6 +1,8 @@
 import type { Timeline } from './timeline.ts';
 
-/** Simulated code has used the real clock, randomness or timers, so the same seed would not repeat the run. */
+/**
+ * Simulated code has used the real clock, randomness or timers, so the same seed would not repeat the run.
+ */
 export class DeterminismError extends Error {
   constructor(what: string) {
     super(`SIM-4: simulated code called ${what}, which is not controlled by the seed`);
@@ -9,8 +11,8 @@ export class DeterminismError extends Error {
 }
 
 /**
- * Replaces the real clock, randomness and timers until it is disposed; `setImmediate` becomes an event of the timeline. Unhandled
- * rejections are passed to `onUnhandled`, because they would end a real process.
+ * Replaces the real clock, randomness and timers until it is disposed; `setImmediate` becomes an event of the
+ * timeline. Unhandled rejections are passed to `onUnhandled`, because they would end a real process.
  */
 export function guardGlobals(timeline: Timeline, onUnhandled: (reason: unknown) => void): Disposable {
   const real = { setImmediate, setTimeout, setInterval, now: Date.now, random: Math.random };
@@ -35,7 +37,8 @@ export function guardGlobals(timeline: Timeline, onUnhandled: (reason: unknown) 
       Object.assign(globalThis, { setImmediate, setTimeout, setInterval });
       Date.now = real.now;
       Math.random = real.random;
-      // The real `performance.now` is defined on the prototype, so deleting the fake one from the object restores it.
+      // The real `performance.now` is defined on the prototype, so deleting the fake one from the object
+      // restores it.
       if (realPerformanceNow === undefined) Reflect.deleteProperty(performance, 'now');
       else Object.defineProperty(performance, 'now', realPerformanceNow);
       process.off('unhandledRejection', onUnhandled);

@@ -3,8 +3,8 @@ import type { Random } from '@kubelab/component-base';
 export const SECTOR_BYTES = 512;
 
 /**
- * What a crash does to sectors that were written but not synced. With `first-lost`, all of a file's unsynced sectors survive except the
- * first one.
+ * What a crash does to sectors that were written but not synced. With `first-lost`, all of a file's unsynced
+ * sectors survive except the first one.
  */
 export type Tearing = 'all-lost' | 'some-lost' | 'first-lost' | 'none-lost';
 
@@ -40,8 +40,8 @@ export class Inode {
   }
 
   /**
-   * Starts syncing a byte range, and returns a function that completes the sync. Only the content that existed when the sync started
-   * becomes durable.
+   * Starts syncing a byte range, and returns a function that completes the sync. Only the content that
+   * existed when the sync started becomes durable.
    */
   beginSync(from = 0, to = Number.POSITIVE_INFINITY): () => void {
     const { size } = this;
@@ -57,7 +57,10 @@ export class Inode {
     };
   }
 
-  /** Simulates a power failure: each sector that was not synced is either written completely or not at all (SIM-2). */
+  /**
+   * Simulates a power failure: each sector that was not synced is either written completely or not at all
+   * (SIM-2).
+   */
   crash(random: Random, tearing: Tearing): void {
     const first = Math.min(...this.#dirty);
     const survives = (sector?: number): boolean => {

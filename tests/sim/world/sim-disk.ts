@@ -13,7 +13,10 @@ export interface DiskBehaviour {
   failsSync: boolean;
   /** Factor by which all operations are slower. */
   slowness: number;
-  /** Called when a disk operation begins. `splits` is true if a write starts in the last few bytes of a sector. */
+  /**
+   * Called when a disk operation begins. `splits` is true if a write starts in the last few bytes of a
+   * sector.
+   */
   onOperation: (operation: DiskOperation, splits: boolean) => void;
 }
 
@@ -27,8 +30,8 @@ type Later = <T>(
 ) => Promise<T>;
 
 /**
- * A write counts as split if at most this many of its bytes fall into its first sector. That sector then holds less than a whole record
- * header.
+ * A write counts as split if at most this many of its bytes fall into its first sector. That sector then
+ * holds less than a whole record header.
  */
 const SPLIT_BYTES = 8;
 
@@ -41,8 +44,8 @@ interface NameChange {
 type Names = Map<string, Inode | undefined>;
 
 /**
- * A simulated disk that loses unsynced data in a crash. File contents are lost sector by sector (SIM-2). Directory changes (creations,
- * renames, removals) can be lost until `syncFolder` makes them durable (SIM-3).
+ * A simulated disk that loses unsynced data in a crash. File contents are lost sector by sector (SIM-2).
+ * Directory changes (creations, renames, removals) can be lost until `syncFolder` makes them durable (SIM-3).
  */
 export class SimDisk {
   readonly behaviour: DiskBehaviour = {
@@ -64,8 +67,8 @@ export class SimDisk {
   }
 
   /**
-   * Simulates a power failure. In each directory, the most recent changes are lost and earlier ones are kept, as in a journaling file
-   * system.
+   * Simulates a power failure. In each directory, the most recent changes are lost and earlier ones are kept,
+   * as in a journaling file system.
    */
   crash(tearing: Tearing): void {
     for (const inode of new Set([...this.#names.values(), ...this.#durableNames.values()]))
@@ -93,8 +96,8 @@ export class SimDisk {
   }
 
   /**
-   * Flips one bit in a random non-empty file and returns the file's path. The folder is chosen first, so that each kind of file is equally
-   * likely to be hit.
+   * Flips one bit in a random non-empty file and returns the file's path. The folder is chosen first, so that
+   * each kind of file is equally likely to be hit.
    */
   flipBit(): string | undefined {
     const all = [...this.#names].filter(([, inode]) => (inode?.durableSize ?? 0) > 0).map(([path]) => path);
@@ -159,8 +162,8 @@ export class SimDisk {
       if (this.behaviour.isFull) throw failure('ENOSPC', path);
     };
     /**
-     * Writes the data if there is space, and returns a function that reports the result later. That function throws ENOSPC if the disk was
-     * full during the write, even if space has since been freed.
+     * Writes the data if there is space, and returns a function that reports the result later. That function
+     * throws ENOSPC if the disk was full during the write, even if space has since been freed.
      */
     const writeNow = (position: number, data: Uint8Array): (() => void) => {
       const { isFull } = this.behaviour;
@@ -175,7 +178,8 @@ export class SimDisk {
       read: (position, length) => later('read', 0.02, path, () => inode.read(position, length)),
       write: (position, data) => later('write', 0.03, path, writeNow(position, data)),
       writeSynced: (position, data, mayBlock) => {
-        // On a fast disk, about half of the writes block the caller, so that both blocking and asynchronous writes are tested.
+        // On a fast disk, about half of the writes block the caller, so that both blocking and asynchronous
+        // writes are tested.
         const isAtOnce =
           mayBlock && run.isAlive && this.behaviour.slowness === 1 && this.#random.float() < 0.5;
         const begin = (): (() => void) => {

@@ -27,7 +27,10 @@ export interface NetworkBehaviour {
   readonly hidden: Set<string>;
 }
 
-/** Identifies a sender, which is one member process from its start to its exit. After a restart, the member uses new streams. */
+/**
+ * Identifies a sender, which is one member process from its start to its exit. After a restart, the member
+ * uses new streams.
+ */
 export interface Sender {
   readonly raftId: string;
   readonly stream: number;
@@ -45,7 +48,10 @@ export interface Endpoint {
   readonly run: ProcessRun;
   /** The Raft ID of the member that is currently accepting streams, if any. */
   readonly served: string | undefined;
-  /** Decides whether to accept a stream to the member `to`. A sender that was removed from the cluster must be told so. */
+  /**
+   * Decides whether to accept a stream to the member `to`. A sender that was removed from the cluster must be
+   * told so.
+   */
   admits(from: Sender, to: string): Reception;
   deliver(messages: readonly Message[]): void;
   receiveSnapshot(chunks: AsyncIterable<SnapshotChunk>): Promise<void>;
@@ -64,7 +70,10 @@ export interface NetworkOptions {
 const LATENCY_MS = 0.3;
 const STALL_MS = 3000;
 
-/** The network between the members. Messages pass through the real codec and are then subject to the current faults. */
+/**
+ * The network between the members. Messages pass through the real codec and are then subject to the current
+ * faults.
+ */
 export class SimNetwork {
   readonly behaviour: NetworkBehaviour = {
     lossRate: 0,
@@ -103,7 +112,8 @@ export class SimNetwork {
       urls: selfUrls(),
     });
     let { peers } = options;
-    // Prefer the URL at which the member is actually listening, because a real connection would try each address in turn.
+    // Prefer the URL at which the member is actually listening, because a real connection would try each
+    // address in turn.
     const urlTo = (to: string): string | undefined => {
       const urls = peers.get(to);
       return urls?.find((each) => this.#at(each)?.served === to) ?? urls?.[0];
@@ -161,7 +171,8 @@ export class SimNetwork {
     const wire = raftMessageCodec.encode(messageToWire(message));
     const { duplicationRate, stallRate } = this.behaviour;
     const isProposal = message.type === 'propose';
-    // A real stream delivers a message at most once, but Raft must tolerate duplicates of everything except proposals.
+    // A real stream delivers a message at most once, but Raft must tolerate duplicates of everything except
+    // proposals.
     const isTwice = !isProposal && this.#random.float() < duplicationRate;
     const stallMs = isProposal && this.#random.float() < stallRate ? STALL_MS * this.#random.float() : 0;
     for (let copies = isTwice ? 2 : 1; copies > 0; copies--) {
@@ -188,7 +199,10 @@ export class SimNetwork {
     });
   }
 
-  /** Runs `fn` at whichever endpoint has the address `url` when the message arrives. The sender is not told if the message is lost. */
+  /**
+   * Runs `fn` at whichever endpoint has the address `url` when the message arrives. The sender is not told if
+   * the message is lost.
+   */
   #later(from: string, url: string, what: string, stallMs: number, fn: (endpoint: Endpoint) => void): void {
     const isSlow = this.#random.float() < this.behaviour.delayRate;
     const delayMs = LATENCY_MS * (0.5 + this.#random.float()) * (isSlow ? 100 : 1) + stallMs;
@@ -286,7 +300,10 @@ export class SimNetwork {
   }
 }
 
-/** A connection from a running member to another member. The target is identified by its Raft ID, because its address may change. */
+/**
+ * A connection from a running member to another member. The target is identified by its Raft ID, because its
+ * address may change.
+ */
 interface Way {
   readonly run: ProcessRun;
   readonly sender: Sender;

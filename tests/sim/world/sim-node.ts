@@ -33,7 +33,10 @@ export interface NodeSettings {
   readonly quotaBytes?: number;
   /** The maximum size of one fragment of a watch response. If omitted, etcd-lite's default applies. */
   readonly fragmentBytesMax?: number;
-  /** `strictReconfig` and `autoPromote` are off by default, so that membership only changes when a test changes it. */
+  /**
+   * `strictReconfig` and `autoPromote` are off by default, so that membership only changes when a test
+   * changes it.
+   */
   readonly strictReconfig?: boolean;
   readonly autoPromote?: boolean;
 }
@@ -67,7 +70,10 @@ const CLUSTER_TOKEN = 'sim';
 export class SimNode implements Endpoint {
   readonly name: string;
   readonly disk: SimDisk;
-  /** The URLs at which other members reach this machine. While the machine is being moved, the last entry is the new URL. */
+  /**
+   * The URLs at which other members reach this machine. While the machine is being moved, the last entry is
+   * the new URL.
+   */
   urls: readonly string[];
   running: Running | undefined;
   /** True if the machine has not joined the cluster yet, or has left it. */
@@ -80,7 +86,10 @@ export class SimNode implements Endpoint {
   hasData = false;
   /** The machine's last known Raft ID. A member that has lost its data is assigned a new ID. */
   id: string;
-  /** Whether the machine still starts with the flags for bootstrapping a new cluster, instead of those for joining one. */
+  /**
+   * Whether the machine still starts with the flags for bootstrapping a new cluster, instead of those for
+   * joining one.
+   */
   isFounding = true;
   readonly #settings: NodeSettings;
   readonly #timeline: Timeline;
@@ -96,8 +105,8 @@ export class SimNode implements Endpoint {
   #peerListener = new PeerListener();
   #service: PeerServiceOptions | undefined;
   /**
-   * For each peer's Raft ID, the highest stream number that is ignored. That peer's messages are only accepted on streams with higher
-   * numbers.
+   * For each peer's Raft ID, the highest stream number that is ignored. That peer's messages are only
+   * accepted on streams with higher numbers.
    */
   readonly #ignoredStreams = new Map<string, number>();
 
@@ -190,7 +199,10 @@ export class SimNode implements Endpoint {
     this.isDamaged = false;
   }
 
-  /** Changes the machine's flags so that it joins an existing cluster with these members (`--initial-cluster`). */
+  /**
+   * Changes the machine's flags so that it joins an existing cluster with these members
+   * (`--initial-cluster`).
+   */
   joins(initialCluster: readonly string[]): void {
     this.#cluster = parseInitialCluster(initialCluster, this.name, CLUSTER_TOKEN);
     this.isFounding = false;

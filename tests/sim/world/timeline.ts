@@ -1,6 +1,9 @@
 import { type Clock, sleepOn, type Timer } from '@kubelab/component-base';
 
-/** The lifetime of a simulated process, from start to exit. Everything that the process owns is discarded when it exits. */
+/**
+ * The lifetime of a simulated process, from start to exit. Everything that the process owns is discarded when
+ * it exits.
+ */
 export interface ProcessRun {
   readonly node: string;
   isAlive: boolean;
@@ -19,8 +22,8 @@ interface Scheduled extends Omit<Happening, 'node'> {
   readonly order: number;
   dueMs: number;
   /**
-   * A function that is called when the event is due, and returns the `ProcessRun` that the event belongs to. Undefined if the event belongs
-   * to no process.
+   * A function that is called when the event is due, and returns the `ProcessRun` that the event belongs to.
+   * Undefined if the event belongs to no process.
    */
   readonly owner: (() => ProcessRun | undefined) | undefined;
   readonly fn: () => void;
@@ -30,8 +33,9 @@ interface Scheduled extends Omit<Happening, 'node'> {
 const { setImmediate: realSetImmediate } = globalThis;
 
 /**
- * The event queue of the simulation. Events run in order of due time, and events with the same due time run in the order in which they were
- * scheduled. Pending promises settle before the next event runs, so the order of execution depends only on the seed.
+ * The event queue of the simulation. Events run in order of due time, and events with the same due time run
+ * in the order in which they were scheduled. Pending promises settle before the next event runs, so the order
+ * of execution depends only on the seed.
  */
 export class Timeline {
   #nowMs = 0;
@@ -46,8 +50,8 @@ export class Timeline {
   }
 
   /**
-   * Schedules `fn` to run after `delayMs`. `owner` is the simulated process that the event belongs to. If that process has exited by then,
-   * the event is dropped.
+   * Schedules `fn` to run after `delayMs`. `owner` is the simulated process that the event belongs to. If
+   * that process has exited by then, the event is dropped.
    */
   at(
     delayMs: number,
@@ -73,7 +77,10 @@ export class Timeline {
     };
   }
 
-  /** Executes the next event. Returns undefined if no event is left, or if the event's process has exited or is paused. */
+  /**
+   * Executes the next event. Returns undefined if no event is left, or if the event's process has exited or
+   * is paused.
+   */
   async next(): Promise<Happening | undefined> {
     const happening = this.#execute();
     if (happening === undefined) return undefined;
@@ -116,7 +123,10 @@ export class Timeline {
     return { event: scheduled.event, note: scheduled.note, node: run?.node ?? '' };
   }
 
-  /** Returns the simulated clock for one run of a process. `skewMs` is the offset of its wall clock from the simulation's time. */
+  /**
+   * Returns the simulated clock for one run of a process. `skewMs` is the offset of its wall clock from the
+   * simulation's time.
+   */
   clockOf(run: ProcessRun, skewMs: number): Clock {
     const setTimer: Clock['setTimer'] = (delayMs, fn) => this.at(delayMs, run, { event: 'timer' }, fn);
     return {

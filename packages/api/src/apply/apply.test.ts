@@ -52,7 +52,8 @@ function apply(live: KubeObject | undefined, patch: object, manager: string, for
 }
 
 /**
- * Returns the object without `managedFields`. Also drops an empty pod template, which `complete` adds when that required field is missing.
+ * Returns the object without `managedFields`. Also drops an empty pod template, which `complete` adds when
+ * that required field is missing.
  */
 function withoutOwners({ metadata: { managedFields: _, ...metadata }, ...object }: KubeObject): object {
   const { spec } = object as { spec?: Record<string, unknown> };

@@ -90,8 +90,8 @@ export function isEqual(a: FieldSet, b: FieldSet): boolean {
 }
 
 /**
- * Converts a field set to the FieldsV1 format, such as `{"f:spec":{"f:replicas":{}}}`. If a path with children is itself in the set, it
- * also gets the key `.`.
+ * Converts a field set to the FieldsV1 format, such as `{"f:spec":{"f:replicas":{}}}`. If a path with
+ * children is itself in the set, it also gets the key `.`.
  */
 export function toFieldsV1(set: FieldSet): Record<string, unknown> {
   return fieldsV1Of(set, false);
@@ -107,7 +107,10 @@ function fieldsV1Of({ children }: FieldSet, isMember: boolean): Record<string, u
   return json;
 }
 
-/** Sorts fields by name, and list elements by their key values. Numbers are compared numerically, so 80 comes before 443. */
+/**
+ * Sorts fields by name, and list elements by their key values. Numbers are compared numerically, so 80 comes
+ * before 443.
+ */
 export function inOrder(elements: Iterable<string>): string[] {
   const sorted = [...elements].sort();
   const last = sorted.at(-1);

@@ -1,11 +1,12 @@
 /**
- * Server-side apply: each manager sends the fields that it wants to set. The server records which manager owns which fields. It merges the
- * request into the object, reports a conflict if another manager has set a field to a different value, and removes fields that no manager
- * wants any more.
+ * Server-side apply: each manager sends the fields that it wants to set. The server records which manager
+ * owns which fields. It merges the request into the object, reports a conflict if another manager has set a
+ * field to a different value, and removes fields that no manager wants any more.
  *
  * Invariants
  *   API-3  after an apply the applier owns exactly the fields it applied
- *   API-4  an apply removes another manager's field only when it removes the list element or map entry that contains the field
+ *   API-4  an apply removes another manager's field only when it removes the list element or map entry that
+ *          contains the field
  *
  * Upstream: `sigs.k8s.io/structured-merge-diff` and `k8s.io/apimachinery/pkg/util/managedfields`.
  */
@@ -56,15 +57,16 @@ export interface ApplyOptions {
 }
 
 /**
- * The manager name for fields that were set before an object's first apply. It owns them until another manager takes them over with a
- * forced apply.
+ * The manager name for fields that were set before an object's first apply. It owns them until another
+ * manager takes them over with a forced apply.
  */
 const BEFORE_FIRST_APPLY = 'before-first-apply';
 
 /**
- * Applies a configuration to the live object and returns the result. `live` is undefined if the object does not exist yet. If nothing
- * changes, the result is equal to `live`. Throws ApiError: 400 for a malformed configuration, 409 for conflicts, 422 if the field
- * manager is missing, and 500 if list elements lack unique keys.
+ * Applies a configuration to the live object and returns the result. `live` is undefined if the object does
+ * not exist yet. If nothing changes, the result is equal to `live`. Throws ApiError: 400 for a malformed
+ * configuration, 409 for conflicts, 422 if the field manager is missing, and 500 if list elements lack unique
+ * keys.
  */
 export function applyServerSide(
   resource: ServedResource,
@@ -99,8 +101,9 @@ export function applyServerSide(
 }
 
 /**
- * Records the creator as the owner of a new object's fields, if it was not created by an apply. Valid managed fields in `object`, such as
- * those of an object that is restored from a backup, keep the fields that the creator cannot own.
+ * Records the creator as the owner of a new object's fields, if it was not created by an apply. Valid managed
+ * fields in `object`, such as those of an object that is restored from a backup, keep the fields that the
+ * creator cannot own.
  */
 export function trackCreate(
   resource: ServedResource,
@@ -123,8 +126,9 @@ export function trackCreate(
 }
 
 /**
- * Records an update that was not an apply: the updater now owns the changed fields. If the object has no managed fields, nothing is
- * recorded until its first apply. Returns `updated`, or a copy with new managed fields.
+ * Records an update that was not an apply: the updater now owns the changed fields. If the object has no
+ * managed fields, nothing is recorded until its first apply. Returns `updated`, or a copy with new managed
+ * fields.
  */
 export function trackUpdate<T extends KubeObject>(
   resource: ServedResource,
@@ -139,7 +143,10 @@ export function trackUpdate<T extends KubeObject>(
   return withEntries(updated, recordUpdate(before, changes, { ...me, time: nowText }));
 }
 
-/** Returns the object as upstream sees it when it compares fields: with Go's zero values, and without managed fields. */
+/**
+ * Returns the object as upstream sees it when it compares fields: with Go's zero values, and without managed
+ * fields.
+ */
 function serialized({ schema }: ServedResource, object: Partial<KubeObject>): object {
   const { managedFields: _, ...metadata } = object.metadata ?? {};
   return asSerialized({ type: 'object', ref: schema }, { ...object, metadata }) as object;
@@ -198,7 +205,8 @@ function readApplied(resource: ServedResource, patch: unknown, { manager }: Appl
       const { name = '', namespace = '' }: Partial<ObjectMeta> = isObject(metadata) ? metadata : {};
       throw invalidApply(resource, { name, namespace }, problems);
     }
-    // The values stay as they were sent, because a manager that applies `paused: false`, `args: []` or a null owns that field.
+    // The values stay as they were sent, because a manager that applies `paused: false`, `args: []` or a null
+    // owns that field.
     return { object: typed(patch, resource) as KubeObject, unknown };
   } catch (error) {
     if (error instanceof DecodeError) throw errors.badRequest(`error decoding patch: ${error.message}`);
@@ -206,7 +214,10 @@ function readApplied(resource: ServedResource, patch: unknown, { manager }: Appl
   }
 }
 
-/** Builds the error for a configuration that does not fit its schema, with upstream's wording and status code, which is 500. */
+/**
+ * Builds the error for a configuration that does not fit its schema, with upstream's wording and status code,
+ * which is 500.
+ */
 export function invalidApply(
   { group, version, kind }: ServedResource,
   { namespace, name }: { readonly namespace: string; readonly name: string },
@@ -217,7 +228,10 @@ export function invalidApply(
   return errors.unclassified(`failed to create typed patch object (${what}): ${list.join('\n')}`);
 }
 
-/** Returns a copy of the object in canonical form: with its required fields, and with the zero values that `model` has. */
+/**
+ * Returns a copy of the object in canonical form: with its required fields, and with the zero values that
+ * `model` has.
+ */
 function canonical(resource: ServedResource, object: unknown, model: KubeObject): KubeObject {
   const copy = conform(resource.schema, object, { keepsNulls: true }).object;
   keepStoredZeros(resource.schema, copy, model);
@@ -233,8 +247,8 @@ function ownersOf(resource: ServedResource, live: KubeObject, subresource: strin
       : owner,
   );
   if (owners.length > 0) return owners;
-  // The object has no managedFields, so attribute all of its fields to a single manager, as if that manager had written them with an
-  // update.
+  // The object has no managedFields, so attribute all of its fields to a single manager, as if that manager
+  // had written them with an update.
   const fields = changesOfUpdate(resource, {}, live, subresource).changed;
   const { apiVersion } = resource;
   const time = live.metadata.creationTimestamp;

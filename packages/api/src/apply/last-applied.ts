@@ -1,7 +1,8 @@
 /**
- * Supports migrating from client-side to server-side apply. Client-side `kubectl apply` records the applied fields in the
- * last-applied-configuration annotation. The first `kubectl apply --server-side` may change those fields without a conflict. Server-side
- * apply also updates the annotation, so that both methods keep working.
+ * Supports migrating from client-side to server-side apply. Client-side `kubectl apply` records the applied
+ * fields in the last-applied-configuration annotation. The first `kubectl apply --server-side` may change
+ * those fields without a conflict. Server-side apply also updates the annotation, so that both methods keep
+ * working.
  */
 import { attempt } from '@kubelab/component-base';
 import type { KubeObject } from '../meta.ts';
@@ -30,7 +31,10 @@ function read(resource: ServedResource, text: string): object | undefined {
   return attempt(() => conform(resource.schema, value)) === undefined ? undefined : value;
 }
 
-/** If the object has a last-applied-configuration annotation and the manager is kubectl, updates the annotation in place from `patch`. */
+/**
+ * If the object has a last-applied-configuration annotation and the manager is kubectl, updates the
+ * annotation in place from `patch`.
+ */
 export function updateLastApplied(object: KubeObject, patch: KubeObject, manager: string): void {
   const { annotations } = object.metadata;
   if (manager !== KUBECTL || !annotations?.[LAST_APPLIED]) return;

@@ -28,8 +28,8 @@ export interface Owner {
 export type OwnerName = Pick<Owner, 'manager' | 'operation' | 'subresource' | 'apiVersion'>;
 
 /**
- * Reports whether two entries belong to the same manager. For Update operations, each API version counts as a separate manager; for Apply,
- * the version is ignored.
+ * Reports whether two entries belong to the same manager. For Update operations, each API version counts as a
+ * separate manager; for Apply, the version is ignored.
  */
 export function isSameOwner(a: OwnerName, b: OwnerName): boolean {
   return (
@@ -103,7 +103,9 @@ function inOrder(entries: ManagedFieldsEntry[]): ManagedFieldsEntry[] {
   );
 }
 
-/** Reports whether the `managedFields` entries that a client sent are valid. Invalid entries are not stored. */
+/**
+ * Reports whether the `managedFields` entries that a client sent are valid. Invalid entries are not stored.
+ */
 export function areSoundEntries(entries: readonly ManagedFieldsEntry[] | undefined): boolean {
   return (
     Array.isArray(entries) &&
@@ -123,8 +125,8 @@ const UPDATERS_MAX = 10;
 const OLD_UPDATERS = 'ancient-changes';
 
 /**
- * Returns the entries after an update by `me`: `me` now owns the changed fields, and removed fields have no owner. Other entries are
- * returned unchanged.
+ * Returns the entries after an update by `me`: `me` now owns the changed fields, and removed fields have no
+ * owner. Other entries are returned unchanged.
  */
 export function recordUpdate(
   entries: readonly ManagedFieldsEntry[],

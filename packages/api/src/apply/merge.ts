@@ -1,4 +1,7 @@
-/** The two steps of server-side apply: merge the applied fields into the live object, and remove fields that are no longer applied. */
+/**
+ * The two steps of server-side apply: merge the applied fields into the live object, and remove fields that
+ * are no longer applied.
+ */
 import { isObject, type Place } from '../schema/index.ts';
 import { type FieldSet, pathText } from './field-set.ts';
 import {
@@ -13,8 +16,8 @@ import {
 } from './shape.ts';
 
 /**
- * Merges the applied object into the live object and returns a new object, which shares values with both. Applied values replace
- * live values, and associative lists are merged element by element.
+ * Merges the applied object into the live object and returns a new object, which shares values with both.
+ * Applied values replace live values, and associative lists are merged element by element.
  */
 export function mergeApplied<T extends object>(definitionName: string, live: object, applied: T): T {
   return mergeAt({ type: 'object', ref: definitionName }, live, applied) as T;
@@ -43,8 +46,8 @@ function mergeAt(place: Place, live: unknown, applied: unknown): unknown {
 }
 
 /**
- * Merges the order of two lists. Applied elements keep their applied order, and elements that are only in the live list stay after their
- * previous neighbours.
+ * Merges the order of two lists. Applied elements keep their applied order, and elements that are only in the
+ * live list stay after their previous neighbours.
  */
 function mergedOrder(live: readonly string[], applied: readonly string[]): string[] {
   const [isLive, isApplied] = [new Set(live), new Set(applied)];
@@ -74,9 +77,11 @@ function mergedOrder(live: readonly string[], applied: readonly string[]): strin
 }
 
 /**
- * Returns a copy of the object without the values that the manager applied last time (`last`) and that nobody owns now (`owned`).
+ * Returns a copy of the object without the values that the manager applied last time (`last`) and that nobody
+ * owns now (`owned`).
  *
- * A list element or map entry is removed with everything in it, including the fields that other managers added (API-4).
+ * A list element or map entry is removed with everything in it, including the fields that other managers
+ * added (API-4).
  */
 export function prune<T extends object>(
   definitionName: string,
@@ -113,7 +118,10 @@ function pruneAt(
   });
 }
 
-/** Whether a node of a field set claims the whole part. Owning anything inside a declared field counts as owning that field. */
+/**
+ * Whether a node of a field set claims the whole part. Owning anything inside a declared field counts as
+ * owning that field.
+ */
 function covers(node: FieldSet | undefined, { isDeclared }: Part): boolean {
   return node !== undefined && (node.isMember || isDeclared);
 }
@@ -125,7 +133,10 @@ function objectOf(entries: readonly (readonly [string, unknown])[]): unknown {
 /** Upstream declares no type for these fields of a CRD's schema, so it does not check the lists in them. */
 const UNTYPED_SCHEMA_FIELDS = ['items', 'additionalItems', 'additionalProperties', 'dependencies'];
 
-/** Returns a message for each element of an associative list within `value` that has no keys, or the same keys as another. */
+/**
+ * Returns a message for each element of an associative list within `value` that has no keys, or the same keys
+ * as another.
+ */
 export function keyProblems(place: Place, value: unknown, path = ''): string[] {
   if (isObject(value))
     return Object.entries(value).flatMap(([name, item]) => {
@@ -148,7 +159,10 @@ export function keyProblems(place: Place, value: unknown, path = ''): string[] {
   });
 }
 
-/** Adapts a stored field set to the current schema: whoever owned a part of a value that has become atomic now owns all of it. */
+/**
+ * Adapts a stored field set to the current schema: whoever owned a part of a value that has become atomic now
+ * owns all of it.
+ */
 export function adaptToSchema(place: Place, set: FieldSet): FieldSet {
   if (set.children.size === 0) return set;
   if (!isGranular(place, null)) return { isMember: true, children: new Map() };

@@ -20,7 +20,10 @@ const UNOWNED_METADATA = new Set(
   ].map((name) => `f:${name}`),
 );
 
-/** Returns the set of fields that an applied configuration specifies, excluding fields that never have a manager. */
+/**
+ * Returns the set of fields that an applied configuration specifies, excluding fields that never have a
+ * manager.
+ */
 export function fieldsOf(definitionName: string, object: object): FieldSet {
   const set = emptySet();
   addFields({ type: 'object', ref: definitionName }, object, set);
@@ -46,7 +49,10 @@ export interface Comparison {
   readonly removed: FieldSet;
 }
 
-/** Returns the fields that were changed or removed between two objects. A zero value differs from a missing field. */
+/**
+ * Returns the fields that were changed or removed between two objects. A zero value differs from a missing
+ * field.
+ */
 export function compare(definitionName: string, before: unknown, after: unknown): Comparison {
   const found = { changed: emptySet(), removed: emptySet() };
   compareAt({ type: 'object', ref: definitionName }, before, after, found);
@@ -83,8 +89,9 @@ function addWhole({ place, value }: Part, set: FieldSet): void {
 type FieldsV1 = Record<string, unknown>;
 
 /**
- * Returns the fields in which a new object differs from an empty one. This equals the result of `compare`, but builds the FieldsV1 format
- * directly, which is faster. It runs on every create. The creator does not own top-level fields for which `isLeftOut` returns true.
+ * Returns the fields in which a new object differs from an empty one. This equals the result of `compare`,
+ * but builds the FieldsV1 format directly, which is faster. It runs on every create. The creator does not own
+ * top-level fields for which `isLeftOut` returns true.
  */
 export function fieldsV1OfObject(
   definitionName: string,
@@ -103,8 +110,9 @@ export function fieldsV1OfObject(
 }
 
 /**
- * Converts a value's field set to FieldsV1. Returns undefined for an atomic value. `isPresent` means that the field also exists in an empty
- * object. A field manager then owns only the field's contents, not the field itself.
+ * Converts a value's field set to FieldsV1. Returns undefined for an atomic value. `isPresent` means that the
+ * field also exists in an empty object. A field manager then owns only the field's contents, not the field
+ * itself.
  */
 function fieldsV1Of(place: Place, value: unknown, isPresent: boolean): FieldsV1 | undefined {
   if (typeof value !== 'object' || value === null) return undefined;

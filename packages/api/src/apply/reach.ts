@@ -1,4 +1,7 @@
-/** The fields that can be owned through each endpoint. A manager cannot own a field that the server resets after its request. */
+/**
+ * The fields that can be owned through each endpoint. A manager cannot own a field that the server resets
+ * after its request.
+ */
 import type { NamedResource } from '../errors.ts';
 import type { WithRules } from '../kind-rules.ts';
 import { rulesOf } from '../kinds/index.ts';
@@ -8,7 +11,10 @@ interface Resource extends NamedResource, WithRules {
   readonly hasStatus: boolean;
 }
 
-/** Returns the paths of the fields that the server resets in a write to `subresource`. An empty `subresource` means the main resource. */
+/**
+ * Returns the paths of the fields that the server resets in a write to `subresource`. An empty `subresource`
+ * means the main resource.
+ */
 export function resetFields(resource: Resource, subresource: string): readonly string[] {
   const { resetFields: ofKind, statusIgnores = [] } = rulesOf(resource);
   if (ofKind?.[subresource] !== undefined) return ofKind[subresource];

@@ -27,7 +27,10 @@ export function ownersOfScale(resource: ServedResource, entries: Entries): Manag
   return writeOwners(owners.map((owner) => ({ ...owner, apiVersion: 'autoscaling/v1', fields: IN_SCALE })));
 }
 
-/** Returns an object's managed fields after a write to its Scale. `ofScale` lists the new managers of the replica count. */
+/**
+ * Returns an object's managed fields after a write to its Scale. `ofScale` lists the new managers of the
+ * replica count.
+ */
 export function ownersAfterScale(
   resource: ServedResource,
   entries: Entries,

@@ -54,7 +54,10 @@ export function isGranular(place: Place, value: unknown): boolean {
   return hasFields && !Array.isArray(value) && !isAtomic(place, definitionAt(place));
 }
 
-/** Returns the schema type of a map's values, or of the fields that an object's schema allows without declaring them. */
+/**
+ * Returns the schema type of a map's values, or of the fields that an object's schema allows without
+ * declaring them.
+ */
 export function restOf(place: Place): Field | undefined {
   return place.type === 'map' ? place.items : definitionAt(place)?.rest;
 }
@@ -99,7 +102,10 @@ export function isAssociative(place: Place): place is Field {
   return 'listType' in place && (place.listType === 'map' || place.listType === 'set');
 }
 
-/** Returns the path element of a list item: `k:{"name":"web"}` with the keys in alphabetical order, or `v:"x"` if the list is a set. */
+/**
+ * Returns the path element of a list item: `k:{"name":"web"}` with the keys in alphabetical order, or `v:"x"`
+ * if the list is a set.
+ */
 export function elementOf(place: Field, item: unknown): string {
   if (place.listType === 'set' || !isObject(item)) return `v:${JSON.stringify(item)}`;
   const [first = '', ...others] = place.listMapKeys;
@@ -113,7 +119,10 @@ export function elementOf(place: Field, item: unknown): string {
   return `k:${JSON.stringify(Object.fromEntries(keys))}`;
 }
 
-/** Returns the paths of the lists, maps and structs that an apply would replace as a whole. As in upstream, map values are not searched. */
+/**
+ * Returns the paths of the lists, maps and structs that an apply would replace as a whole. As in upstream,
+ * map values are not searched.
+ */
 export function atomicPaths(place: Place, value: unknown, path = ''): string[] {
   if (Array.isArray(value)) {
     const items = 'items' in place ? place.items : undefined;

@@ -8,8 +8,8 @@ interface ConfigOptions {
   /** Uses the last value of a duplicate key, as kubectl does in a kubeconfig, instead of throwing. */
   readonly allowsDuplicateKeys?: boolean;
   /**
-   * For a file that upstream reads into a Go struct, where null and an empty string mean that a field is not set.
-   * Such fields are removed, apart from the empty strings of the keys in `except`.
+   * For a file that upstream reads into a Go struct, where null and an empty string mean that a field is not
+   * set. Such fields are removed, apart from the empty strings of the keys in `except`.
    */
   readonly dropsEmpty?: { readonly except?: readonly string[] };
 }
@@ -42,7 +42,9 @@ export function parseConfig(content: string | Uint8Array, options: ConfigOptions
   return options.dropsEmpty === undefined ? value : withoutEmpty(value, options.dropsEmpty.except);
 }
 
-/** How to read a kubeconfig. Its entries may have an empty name, and so may the value of a plugin's variable. */
+/**
+ * How to read a kubeconfig. Its entries may have an empty name, and so may the value of a plugin's variable.
+ */
 export const AS_KUBECONFIG: ConfigOptions = {
   allowsDuplicateKeys: true,
   dropsEmpty: { except: ['name', 'cluster', 'user', 'current-context', 'value'] },

@@ -1,4 +1,7 @@
-/** Encodes objects as Kubernetes' protobuf bodies. The objects must be in canonical form, as `conform` returns them. */
+/**
+ * Encodes objects as Kubernetes' protobuf bodies. The objects must be in canonical form, as `conform` returns
+ * them.
+ */
 import { assert, must } from '@kubelab/component-base';
 import type { ResourceType } from '../meta.ts';
 import { definitionNameFor } from '../schema/table.ts';
@@ -77,7 +80,10 @@ function writeEnvelope(writer: ProtobufWriter, { apiVersion, kind }: Type, messa
 
 const MAGIC = Buffer.from('k8s\0');
 
-/** Encodes an object, including the envelope, based on its apiVersion and kind. Returns undefined if the kind has no protobuf message. */
+/**
+ * Encodes an object, including the envelope, based on its apiVersion and kind. Returns undefined if the kind
+ * has no protobuf message.
+ */
 export function protobufOf(object: object): Buffer | undefined {
   const { apiVersion = '', kind = '' } = object as { apiVersion?: string; kind?: string };
   const isMetadata = apiVersion.startsWith('meta.k8s.io/');

@@ -13,7 +13,8 @@ import { parseYaml } from './yaml.ts';
 export interface Decoded<T = KubeObject> {
   readonly object: T;
   /**
-   * Messages such as `unknown field "spec.foo"` and `duplicate field "spec.foo"`. With `fieldValidation` they become warnings or an error.
+   * Messages such as `unknown field "spec.foo"` and `duplicate field "spec.foo"`. With `fieldValidation` they
+   * become warnings or an error.
    */
   readonly unknown: string[];
 }
@@ -22,7 +23,10 @@ const JSON_TYPE = 'application/json';
 const YAML_TYPE = 'application/yaml';
 const PROTOBUF_TYPE = 'application/vnd.kubernetes.protobuf';
 
-/** The media types of request bodies. `application/apply-patch+yaml` is not listed, because the patch code decodes it separately. */
+/**
+ * The media types of request bodies. `application/apply-patch+yaml` is not listed, because the patch code
+ * decodes it separately.
+ */
 export const BODY_TYPES: readonly string[] = [JSON_TYPE, YAML_TYPE, PROTOBUF_TYPE];
 
 export interface DecodeOptions {
@@ -46,9 +50,9 @@ export function decodeObject(
 }
 
 /**
- * Decodes a body whose kind differs from that of the resource in the URL, such as `DeleteOptions`, `Eviction`, `Binding`, `TokenRequest`,
- * `Scale` or a review. `definitionName` names the body's schema. The body's apiVersion is not checked, because clients set it to the API
- * version in the URL.
+ * Decodes a body whose kind differs from that of the resource in the URL, such as `DeleteOptions`,
+ * `Eviction`, `Binding`, `TokenRequest`, `Scale` or a review. `definitionName` names the body's schema. The
+ * body's apiVersion is not checked, because clients set it to the API version in the URL.
  */
 export function decodeAs<T = KubeObject>(
   definitionName: string,
@@ -63,7 +67,10 @@ export function decodeAs<T = KubeObject>(
   return finish(parsed, definitionName, kind, apiVersion) as Decoded<T>;
 }
 
-/** Converts a parsed object, such as the result of a patch, to the canonical form of its kind. Throws DecodeError. */
+/**
+ * Converts a parsed object, such as the result of a patch, to the canonical form of its kind. Throws
+ * DecodeError.
+ */
 export function conformObject(resource: ServedResource, value: unknown): Decoded {
   const { object, unknown } = conform(resource.schema, value);
   complete(resource.schema, object);
@@ -118,7 +125,10 @@ function parseBody(body: Uint8Array, contentType: string | undefined, wanted: st
   }
 }
 
-/** Normalizes a Content-Type header: `Application/JSON; charset=utf-8` becomes `application/json`. Defaults to JSON. */
+/**
+ * Normalizes a Content-Type header: `Application/JSON; charset=utf-8` becomes `application/json`. Defaults to
+ * JSON.
+ */
 function mediaType(contentType: string | undefined): string {
   const type = (contentType ?? '').split(';', 1)[0]?.trim().toLowerCase() ?? '';
   return type === '' || type === '*/*' ? JSON_TYPE : type;
@@ -131,7 +141,10 @@ function typeMetaOf(value: unknown): { apiVersion: string; kind: string } {
   return { apiVersion: text(meta['apiVersion']).replace(/^\//, ''), kind: text(meta['kind']) };
 }
 
-/** Unlike the body of a built-in kind, that of a custom resource must state its kind. A wrong kind is a validation error. */
+/**
+ * Unlike the body of a built-in kind, that of a custom resource must state its kind. A wrong kind is a
+ * validation error.
+ */
 function checkCustomKind(parsed: ParsedBody, into: ServedResource): void {
   const { kind, apiVersion } = parsed;
   if (kind === into.kind || (kind !== '' && apiVersion !== into.apiVersion)) return;
@@ -191,7 +204,10 @@ function versionOf(apiVersion: string): string {
 
 const SUMMARY_BYTES_MAX = 30;
 
-/** Formats the start of an invalid body for an error message: as text if it looks like JSON, otherwise in hexadecimal. */
+/**
+ * Formats the start of an invalid body for an error message: as text if it looks like JSON, otherwise in
+ * hexadecimal.
+ */
 function summaryOf(body: Uint8Array): string {
   if (body.length === 0) return '<empty>';
   const head = Buffer.from(body.subarray(0, SUMMARY_BYTES_MAX));

@@ -1,4 +1,7 @@
-/** Parses JSON with two checks that JSON.parse lacks: duplicate fields, and nesting that would exhaust the stack. */
+/**
+ * Parses JSON with two checks that JSON.parse lacks: duplicate fields, and nesting that would exhaust the
+ * stack.
+ */
 import { errorMessage } from '@kubelab/component-base/errors';
 import { DecodeError } from '../schema/decode-error.ts';
 import { parseExactJson } from './large-integers.ts';
@@ -24,8 +27,8 @@ export function parseJson(text: string): Parsed {
   } catch (error) {
     throw new DecodeError(`json parse error: ${errorMessage(error)}`);
   }
-  // Search for duplicate keys only if the parsed value has fewer keys than the text, which means that JSON.parse dropped some. Counting
-  // keys is cheaper than searching.
+  // Search for duplicate keys only if the parsed value has fewer keys than the text, which means that
+  // JSON.parse dropped some. Counting keys is cheaper than searching.
   const duplicates = keyCount === countKeysOf(value) ? [] : duplicateFields(text);
   return { value, duplicates };
 }
@@ -35,8 +38,8 @@ const ODD_LITERAL = /(\d\.0+|\d[eE][+-]?\d+|9223372036854775[89]\d\d)\s*[,\]}]/;
 const INT64_MAX = 2n ** 63n - 1n;
 
 /**
- * Parses valid JSON again if it may have numbers that only JavaScript takes for 64-bit integers. Each of those
- * becomes a symbol whose description is its text. Returns undefined for other JSON.
+ * Parses valid JSON again if it may have numbers that only JavaScript takes for 64-bit integers. Each of
+ * those becomes a symbol whose description is its text. Returns undefined for other JSON.
  */
 export function withOddLiterals(text: string): unknown {
   if (!ODD_LITERAL.test(text)) return undefined;
@@ -54,7 +57,9 @@ const COLON = 0x3a;
 const OPENING = new Set([0x7b, 0x5b]);
 const CLOSING = new Set([0x7d, 0x5d]);
 
-/** Counts the keys in a JSON text by counting the colons outside strings. Throws if the nesting is too deep. */
+/**
+ * Counts the keys in a JSON text by counting the colons outside strings. Throws if the nesting is too deep.
+ */
 function countKeys(text: string): number {
   let keys = 0;
   let depth = 0;

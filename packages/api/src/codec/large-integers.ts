@@ -1,19 +1,25 @@
 /**
- * A JavaScript number cannot hold every 64-bit integer. An integer that would be serialized with different digits is parsed as a `bigint`.
- * Custom resources and other free-form JSON keep it exactly, and the integer fields of built-in kinds reject it.
+ * A JavaScript number cannot hold every 64-bit integer. An integer that would be serialized with different
+ * digits is parsed as a `bigint`. Custom resources and other free-form JSON keep it exactly, and the integer
+ * fields of built-in kinds reject it.
  */
 
 /** JSON source text access, which TypeScript's library does not declare. */
 const json: JSON & { rawJSON?(text: string): unknown } = JSON;
 
-/** Returns the integer as a number if that keeps its digits, or if it does not fit in 64 bits, in which case Go rounds it too. */
+/**
+ * Returns the integer as a number if that keeps its digits, or if it does not fit in 64 bits, in which case
+ * Go rounds it too.
+ */
 export function exactInteger(value: bigint): number | bigint {
   const rounded = Number(value);
   if (String(rounded) === String(value) || BigInt.asIntN(64, value) !== value) return rounded;
   return asBigint(value);
 }
 
-/** Like `exactInteger`, but keeps the first integers beyond 64 bits, which would pass for the largest int64. */
+/**
+ * Like `exactInteger`, but keeps the first integers beyond 64 bits, which would pass for the largest int64.
+ */
 export function exactYamlInteger(value: bigint): number | bigint {
   return Number(value) === 2 ** 63 && value >= 2n ** 63n ? asBigint(value) : exactInteger(value);
 }

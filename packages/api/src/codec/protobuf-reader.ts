@@ -2,7 +2,10 @@
 import { DecodeError, inexactError } from '../schema/decode-error.ts';
 import { exactInteger } from './large-integers.ts';
 
-/** The raw value of a field. Integers are signed, because Go writes int32 and int64 as 64-bit two's complement. */
+/**
+ * The raw value of a field. Integers are signed, because Go writes int32 and int64 as 64-bit two's
+ * complement.
+ */
 export type WireValue = number | Uint8Array;
 
 const VARINT_BYTES_MAX = 10;

@@ -3,7 +3,10 @@ import rows from '../generated/protobuf.json' with { type: 'json' };
 
 export interface ProtobufField {
   readonly number: number;
-  /** The field's name in JSON. Empty if the value's fields belong to the parent in JSON, like embedded structs in Go. */
+  /**
+   * The field's name in JSON. Empty if the value's fields belong to the parent in JSON, like embedded structs
+   * in Go.
+   */
   readonly name: string;
   /** The name of a protobuf scalar type, or of another message in the protobuf table. */
   readonly type: string;

@@ -1,12 +1,15 @@
 import { varintSize, writeVarint } from '@kubelab/component-base/protobuf';
 
 /**
- * Writes the Protocol Buffers wire format backwards, from the last byte to the first. Each message is thus written before its length
- * prefix, so the length is already known when it is needed.
+ * Writes the Protocol Buffers wire format backwards, from the last byte to the first. Each message is thus
+ * written before its length prefix, so the length is already known when it is needed.
  */
 export class ProtobufWriter {
   #buffer: Buffer;
-  /** The index at which the written data starts. It decreases with each write, because the buffer is filled from the end. */
+  /**
+   * The index at which the written data starts. It decreases with each write, because the buffer is filled
+   * from the end.
+   */
   #at: number;
 
   constructor(capacityBytes = 16 * 1024) {
@@ -23,14 +26,19 @@ export class ProtobufWriter {
     this.#at = this.#buffer.length;
   }
 
-  /** Returns a copy of the written bytes. It does not use Node's buffer pool, because a cached slice would keep the whole pool alive. */
+  /**
+   * Returns a copy of the written bytes. It does not use Node's buffer pool, because a cached slice would
+   * keep the whole pool alive.
+   */
   bytes(): Buffer {
     const copy = Buffer.allocUnsafeSlow(this.length);
     this.#buffer.copy(copy, 0, this.#at);
     return copy;
   }
 
-  /** Writes a varint. Negative numbers take ten bytes, because they are encoded as 64-bit two's complement. */
+  /**
+   * Writes a varint. Negative numbers take ten bytes, because they are encoded as 64-bit two's complement.
+   */
   varint(value: number): void {
     const exact = Number.isSafeInteger(value) ? value : printedInt64(value);
     this.#reserve(varintSize(exact));
@@ -67,7 +75,10 @@ export class ProtobufWriter {
   }
 }
 
-/** Returns the integer that JSON shows for a large number, which can differ from the number's binary value, limited to 64 bits. */
+/**
+ * Returns the integer that JSON shows for a large number, which can differ from the number's binary value,
+ * limited to 64 bits.
+ */
 function printedInt64(value: number): bigint {
   if (Math.abs(value) < 2 ** 63) return BigInt(String(value));
   return value < 0 ? -(2n ** 63n) : 2n ** 63n - 1n;

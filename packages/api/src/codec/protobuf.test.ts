@@ -35,7 +35,8 @@ function decoded(resource: ServedResource, random: (below: number) => number): K
 
 describe('protobuf and JSON encode the same content', () => {
   test('random objects of every kind except CRDs survive a protobuf round trip', async () => {
-    // Skip CRDs, because random ones have strings where a schema, boolean or list is required. The next test covers valid CRDs.
+    // Skip CRDs, because random ones have strings where a schema, boolean or list is required. The next test
+    // covers valid CRDs.
     const kinds = everyResource.filter(({ kind }) => kind !== 'CustomResourceDefinition');
     let objectCount = 0;
     await fc.assert(

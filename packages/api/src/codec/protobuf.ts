@@ -1,9 +1,9 @@
 /**
  * Decodes Kubernetes' protobuf bodies to objects in the form of JSON; `encode-protobuf.ts` does the reverse.
  *
- * The envelope is `k8s\0` and a `runtime.Unknown`: 1 TypeMeta {1 apiVersion, 2 kind}, 2 raw, 3 contentEncoding, 4 contentType. `raw` is the
- * kind's own message. The result is like the JSON of the same object, except that it contains the zero values that Go always writes;
- * `conform` removes them.
+ * The envelope is `k8s\0` and a `runtime.Unknown`: 1 TypeMeta {1 apiVersion, 2 kind}, 2 raw, 3
+ * contentEncoding, 4 contentType. `raw` is the kind's own message. The result is like the JSON of the same
+ * object, except that it contains the zero values that Go always writes; `conform` removes them.
  */
 import { DecodeError } from '../schema/decode-error.ts';
 import { definitionNameFor } from '../schema/table.ts';
@@ -49,7 +49,8 @@ export function decodeProtobuf(definitionName: string, raw: Uint8Array): Record<
 }
 
 /**
- * Decodes a complete body as the type named in its envelope. Returns undefined if that type has no protobuf message. Throws DecodeError.
+ * Decodes a complete body as the type named in its envelope. Returns undefined if that type has no protobuf
+ * message. Throws DecodeError.
  */
 export function objectOfProtobuf(body: Uint8Array): object | undefined {
   const { apiVersion, kind, raw } = readEnvelope(body);
@@ -59,8 +60,8 @@ export function objectOfProtobuf(body: Uint8Array): object | undefined {
 }
 
 /**
- * Decodes only the `metadata` from a protobuf body that holds a single object. The object may be of any kind, including
- * PartialObjectMetadata. Throws DecodeError.
+ * Decodes only the `metadata` from a protobuf body that holds a single object. The object may be of any kind,
+ * including PartialObjectMetadata. Throws DecodeError.
  */
 export function metadataOfProtobuf(body: Uint8Array): object {
   return decodeProtobuf('v1.PartialObjectMetadata', readEnvelope(body).raw);
@@ -85,7 +86,10 @@ function decodeFields(message: string, bytes: Uint8Array, depth: number): unknow
   return list ?? result;
 }
 
-/** Adds one entry to a map. Protobuf encodes a map as a repeated message {1 key, 2 value}, and a missing field has its zero value. */
+/**
+ * Adds one entry to a map. Protobuf encodes a map as a repeated message {1 key, 2 value}, and a missing field
+ * has its zero value.
+ */
 function addEntry(map: object, type: string, entry: WireValue, depth: number): void {
   let key = '';
   let value: unknown = type === 'string' || type === 'bytes' ? '' : undefined;

@@ -1,6 +1,6 @@
 /**
- * Parses YAML. Like Kubernetes, it follows YAML 1.1 (`yes` is true, `0644` is octal), but reads dates and base-60
- * numbers as strings.
+ * Parses YAML. Like Kubernetes, it follows YAML 1.1 (`yes` is true, `0644` is octal), but reads dates and
+ * base-60 numbers as strings.
  */
 import { createRequire } from 'node:module';
 import { errorMessage, must } from '@kubelab/component-base';
@@ -65,8 +65,8 @@ function valueOf(document: Yaml.Document, lines: Yaml.LineCounter): Parsed {
 }
 
 /**
- * Yields the syntax tree's tokens, and throws if they are nested too deeply. The depth is checked this early because the library takes
- * minutes to parse a large body of opening brackets.
+ * Yields the syntax tree's tokens, and throws if they are nested too deeply. The depth is checked this early
+ * because the library takes minutes to parse a large body of opening brackets.
  */
 function* tokensOf(text: string, lines: Yaml.LineCounter): Generator<Yaml.CST.Token> {
   const { Lexer, Parser } = yaml();

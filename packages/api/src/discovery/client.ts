@@ -1,4 +1,7 @@
-/** The client side of discovery. It does no I/O of its own and has no runtime imports, so it also runs in a browser. */
+/**
+ * The client side of discovery. It does no I/O of its own and has no runtime imports, so it also runs in a
+ * browser.
+ */
 import { errorMessage } from '@kubelab/component-base/errors';
 import type { APIGroupList, APIResourceList } from '../generated/types.ts';
 import type { ResourceType } from '../meta.ts';
@@ -18,7 +21,10 @@ export interface DiscoveryFailure {
 }
 
 export interface DiscoveredResources {
-  /** Each resource once, in its most preferred version. The core group comes first, then the other groups in the server's order. */
+  /**
+   * Each resource once, in its most preferred version. The core group comes first, then the other groups in
+   * the server's order.
+   */
   readonly resources: readonly DiscoveredResource[];
   /** Like `resources`, but with one entry for each version of a resource. Preferred versions come first. */
   readonly allVersions: readonly DiscoveredResource[];
@@ -26,7 +32,9 @@ export interface DiscoveredResources {
   readonly failures: readonly DiscoveryFailure[];
 }
 
-/** Fetches the JSON at an API path. A rejected promise and an `undefined` result are both treated as failures. */
+/**
+ * Fetches the JSON at an API path. A rejected promise and an `undefined` result are both treated as failures.
+ */
 export type ReadDiscovery = (path: string) => Promise<unknown>;
 
 /**

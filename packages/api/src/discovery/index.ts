@@ -1,6 +1,6 @@
 /**
- * Builds the discovery documents that list the served resources: aggregated discovery for `/api` and `/apis`, and the older group and
- * resource lists.
+ * Builds the discovery documents that list the served resources: aggregated discovery for `/api` and `/apis`,
+ * and the older group and resource lists.
  */
 import { createHash } from 'node:crypto';
 import type { APIVersions } from '../generated/types.ts';
@@ -18,7 +18,9 @@ interface Group {
   readonly versions: readonly string[];
 }
 
-/** Builds the response to `GET /api`. `serverAddress` is the `host:port` at which clients reach the server. */
+/**
+ * Builds the response to `GET /api`. `serverAddress` is the `host:port` at which clients reach the server.
+ */
 export function apiVersions(serverAddress: string): APIVersions {
   return {
     kind: 'APIVersions',
@@ -39,7 +41,8 @@ export function apiGroup(name: string, served: Served = resources): object | und
 }
 
 /**
- * Builds the response to `GET /api/v1` or `GET /apis/<group>/<version>`. Returns undefined if the group version has no served resources.
+ * Builds the response to `GET /api/v1` or `GET /apis/<group>/<version>`. Returns undefined if the group
+ * version has no served resources.
  */
 export function apiResourceList(apiVersion: string, served: Served = resources): object | undefined {
   const listed = served.filter((r) => r.apiVersion === apiVersion);
@@ -56,8 +59,8 @@ export function apiResourceList(apiVersion: string, served: Served = resources):
 }
 
 /**
- * Builds the aggregated discovery response (an APIGroupDiscoveryList) for `GET /api` if `base` is `core`, or for `GET /apis` if it is
- * `apis`.
+ * Builds the aggregated discovery response (an APIGroupDiscoveryList) for `GET /api` if `base` is `core`, or
+ * for `GET /apis` if it is `apis`.
  */
 export function aggregatedDiscovery(
   base: 'core' | 'apis',
@@ -121,7 +124,10 @@ function resourceEntry(r: ServedResource): object {
   };
 }
 
-/** Hashes the resource's group, storage version and kind. Storage version migrators use the hash to detect a change of storage version. */
+/**
+ * Hashes the resource's group, storage version and kind. Storage version migrators use the hash to detect a
+ * change of storage version.
+ */
 function storageVersionHash({ apiVersion, kind, conversion }: ServedResource): string {
   const { group, version } = parseGroupVersion(conversion?.storedApiVersion ?? apiVersion);
   const digest = createHash('sha256').update(`${group}/${version}/${kind}`).digest();

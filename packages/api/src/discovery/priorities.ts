@@ -1,4 +1,7 @@
-/** The order of groups and versions in discovery. If several groups have a resource of the same name, clients take it from the first. */
+/**
+ * The order of groups and versions in discovery. If several groups have a resource of the same name, clients
+ * take it from the first.
+ */
 
 const GROUP_PRIORITIES: Readonly<Record<string, number>> = {
   'apiregistration.k8s.io': 20_000,

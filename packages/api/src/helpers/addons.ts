@@ -7,7 +7,10 @@ import { isPodTerminal } from './pods.ts';
 /** The reason of the event with which a built-in add-on says that it leaves an object to another one. */
 export const ADDON_YIELDED = 'BuiltInAddonYielded';
 
-/** Makes the built-in ingress controller serve another controller's class. The value is its Ingresses' address. */
+/**
+ * Makes the built-in ingress controller serve another controller's class. The value is its Ingresses'
+ * address.
+ */
 export const BUILT_IN_ADDRESS = 'kubelab.dev/built-in-address';
 
 export function isBuiltInClass({ metadata, spec }: DeepReadonly<IngressClass>): boolean {

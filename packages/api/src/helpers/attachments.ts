@@ -2,8 +2,8 @@
 import { createHash } from 'node:crypto';
 
 /**
- * Returns the name of a VolumeAttachment. The attach-detach controller, the CSI driver and the kubelet each compute this name to find the
- * same object.
+ * Returns the name of a VolumeAttachment. The attach-detach controller, the CSI driver and the kubelet each
+ * compute this name to find the same object.
  */
 export function attachmentName(driver: string, volumeHandle: string, node: string): string {
   return `csi-${createHash('sha256').update(`${volumeHandle}${driver}${node}`).digest('hex')}`;

@@ -1,5 +1,6 @@
 /**
- * Helpers for status conditions. A list has one entry per type, and `lastTransitionTime` only changes when the condition's status changes.
+ * Helpers for status conditions. A list has one entry per type, and `lastTransitionTime` only changes when
+ * the condition's status changes.
  */
 
 interface ConditionStatus {
@@ -47,7 +48,9 @@ export function transitionTime(
   return old?.status === status ? (old.lastTransitionTime ?? nowText) : nowText;
 }
 
-/** Returns a copy of the list that contains `condition`. An existing condition of the same type is replaced. */
+/**
+ * Returns a copy of the list that contains `condition`. An existing condition of the same type is replaced.
+ */
 export function setCondition<C extends ConditionLike>(
   list: readonly C[] | undefined,
   condition: C,

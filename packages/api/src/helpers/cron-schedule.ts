@@ -1,6 +1,7 @@
 /**
- * Parses cron schedules and finds their next run time, like the standard parser of `robfig/cron`. A schedule has five fields, or is a word
- * such as `@daily`, or is `@every <duration>`. Both validation and the CronJob controller use this module.
+ * Parses cron schedules and finds their next run time, like the standard parser of `robfig/cron`. A schedule
+ * has five fields, or is a word such as `@daily`, or is `@every <duration>`. Both validation and the CronJob
+ * controller use this module.
  */
 import { parseDuration } from '@kubelab/component-base/duration';
 import { zoneOffsets } from '@kubelab/component-base/time-zone';
@@ -8,7 +9,10 @@ import { zoneOffsets } from '@kubelab/component-base/time-zone';
 export interface CronSchedule {
   /** Returns the first scheduled time after `ms`, or undefined if there is none within five years. */
   next(ms: number): number | undefined;
-  /** The interval of a schedule such as `@every 1h`, measured from the previous scheduled time. Unset for other schedules. */
+  /**
+   * The interval of a schedule such as `@every 1h`, measured from the previous scheduled time. Unset for
+   * other schedules.
+   */
   readonly everyMs?: number;
 }
 
@@ -46,7 +50,10 @@ const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;
 const YEARS_MAX = 5;
 
-/** Parses a cron schedule. Throws `CronError` for an invalid schedule and `RangeError` for an unknown time zone. */
+/**
+ * Parses a cron schedule. Throws `CronError` for an invalid schedule and `RangeError` for an unknown time
+ * zone.
+ */
 export function parseCron(schedule: string, timeZone = 'Etc/UTC'): CronSchedule {
   if (schedule.startsWith('@')) {
     const everyMs = parseDuration(EVERY.exec(schedule)?.[1] ?? '');
@@ -81,7 +88,10 @@ function parseField(text: string, field: Field): Values {
   return { allowed, isStar };
 }
 
-/** Parses a range such as `*`, `?`, `5`, `1-5` or `1-30/2`. A range like `5/10` goes from 5 to the field's maximum, in steps of 10. */
+/**
+ * Parses a range such as `*`, `?`, `5`, `1-5` or `1-30/2`. A range like `5/10` goes from 5 to the field's
+ * maximum, in steps of 10.
+ */
 function parseRange(
   part: string,
   field: Field,
@@ -130,8 +140,9 @@ interface Fields {
 }
 
 /**
- * Builds a schedule from the five cron fields. Days advance by calendar date, but hours and minutes advance in elapsed time. As a result,
- * nothing is scheduled in an hour that daylight saving time skips, and times in a repeated hour are scheduled twice.
+ * Builds a schedule from the five cron fields. Days advance by calendar date, but hours and minutes advance
+ * in elapsed time. As a result, nothing is scheduled in an hour that daylight saving time skips, and times in
+ * a repeated hour are scheduled twice.
  */
 function fieldSchedule(fields: Fields, offsetMs: (ms: number) => number): CronSchedule {
   const { minutes, hours, days, months, weekdays } = fields;

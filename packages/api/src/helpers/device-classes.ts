@@ -2,12 +2,16 @@
 import type { DeviceClass } from '../generated/types.ts';
 import type { DeepReadonly } from './deep-readonly.ts';
 
-/** Every class also provides an implicit extended resource, named by this prefix followed by the class name. */
+/**
+ * Every class also provides an implicit extended resource, named by this prefix followed by the class name.
+ */
 export const DEVICE_CLASS_RESOURCE_PREFIX = 'deviceclass.resource.kubernetes.io/';
 /** Marks the claim that the scheduler creates for a pod's extended resources. */
 export const EXTENDED_RESOURCE_CLAIM_ANNOTATION = 'resource.kubernetes.io/extended-resource-claim';
 
-/** Returns the class that provides an extended resource. If several classes provide it, the newest one wins. */
+/**
+ * Returns the class that provides an extended resource. If several classes provide it, the newest one wins.
+ */
 export function classForResource(
   name: string,
   classes: readonly DeepReadonly<DeviceClass>[],

@@ -2,8 +2,8 @@ import type { DeviceTaint, DeviceTaintRule } from '../generated/kinds.ts';
 import type { DeepReadonly } from './deep-readonly.ts';
 
 /**
- * Returns the taints that DeviceTaintRules add to a device. A rule without a selector matches no device, and a rule with an empty selector
- * matches all devices.
+ * Returns the taints that DeviceTaintRules add to a device. A rule without a selector matches no device, and
+ * a rule with an empty selector matches all devices.
  */
 export function taintsByRules(
   rules: readonly DeepReadonly<DeviceTaintRule>[],

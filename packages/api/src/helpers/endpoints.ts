@@ -14,8 +14,8 @@ export function isEndpointReady({ conditions }: EndpointLike): boolean {
 }
 
 /**
- * Returns the ready endpoints. If there are none, returns the terminating endpoints that are still serving, so that no requests are dropped
- * during a rollout.
+ * Returns the ready endpoints. If there are none, returns the terminating endpoints that are still serving,
+ * so that no requests are dropped during a rollout.
  */
 export function endpointsForTraffic<E extends EndpointLike>(endpoints: readonly E[]): E[] {
   const ready = endpoints.filter(isEndpointReady);

@@ -11,7 +11,8 @@ export interface HostPort {
 const ANY_IP = '0.0.0.0';
 
 /**
- * Returns the host ports of containers and sidecars. For hostNetwork pods, defaulting has already copied each containerPort to hostPort.
+ * Returns the host ports of containers and sidecars. For hostNetwork pods, defaulting has already copied each
+ * containerPort to hostPort.
  */
 export function hostPortsOf({ spec }: DeepReadonly<Pick<Pod, 'spec'>>): HostPort[] {
   const sidecars = (spec.initContainers ?? []).filter(({ restartPolicy }) => restartPolicy === 'Always');
@@ -26,8 +27,8 @@ export function hostPortsOf({ spec }: DeepReadonly<Pick<Pod, 'spec'>>): HostPort
 }
 
 /**
- * Reports whether a wanted host port conflicts with one that is taken: same port, protocol and host IP. An unset host IP matches every
- * address.
+ * Reports whether a wanted host port conflicts with one that is taken: same port, protocol and host IP. An
+ * unset host IP matches every address.
  */
 export function hostPortsClash(wanted: readonly HostPort[], taken: readonly HostPort[]): boolean {
   return taken.some((a) =>

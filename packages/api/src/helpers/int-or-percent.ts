@@ -1,8 +1,8 @@
 /** Handles values such as `maxSurge: 25%`. */
 
 /**
- * Resolves an int-or-percent value against `total`, rounding up or down as requested. Returns undefined for a string that is not a
- * percentage.
+ * Resolves an int-or-percent value against `total`, rounding up or down as requested. Returns undefined for a
+ * string that is not a percentage.
  */
 export function scaledValue(
   value: number | string,

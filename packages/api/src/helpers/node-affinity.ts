@@ -1,5 +1,6 @@
 /**
- * Node affinity of pods, volumes and devices. It is shared by the scheduler, the kubelet and the DaemonSet controller, which must agree.
+ * Node affinity of pods, volumes and devices. It is shared by the scheduler, the kubelet and the DaemonSet
+ * controller, which must agree.
  */
 import type { NodeSelector, NodeSelectorTerm, PodSpec } from '../generated/kinds.ts';
 import {
@@ -15,8 +16,8 @@ type PodLike = { readonly spec: DeepReadonly<Pick<PodSpec, 'nodeSelector' | 'aff
 type NodeMatcher = (node: NodeLike) => boolean;
 
 /**
- * Returns a matcher that requires all of the term's `matchExpressions` and `matchFields` to match. A term that is empty or has an unknown
- * operator matches nothing.
+ * Returns a matcher that requires all of the term's `matchExpressions` and `matchFields` to match. A term
+ * that is empty or has an unknown operator matches nothing.
  */
 export function nodeSelectorTermMatcher(term: DeepReadonly<NodeSelectorTerm>): NodeMatcher {
   const { matchExpressions = [], matchFields = [] } = term;
@@ -34,7 +35,10 @@ export function nodeSelectorMatcher(selector: DeepReadonly<NodeSelector>): NodeM
   return (node) => terms.some((matches) => matches(node));
 }
 
-/** Combines nodeSelector and required node affinity into one reusable matcher. Returns undefined if the pod has neither. */
+/**
+ * Combines nodeSelector and required node affinity into one reusable matcher. Returns undefined if the pod
+ * has neither.
+ */
 export function requiredNodeAffinity({ spec: { nodeSelector, affinity } }: PodLike): NodeMatcher | undefined {
   const required = affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;
   if (nodeSelector === undefined && required === undefined) return undefined;

@@ -1,4 +1,6 @@
-/** Returns the key used in queues, caches and listers: `namespace/name`, or `name` for cluster-scoped objects. */
+/**
+ * Returns the key used in queues, caches and listers: `namespace/name`, or `name` for cluster-scoped objects.
+ */
 export function objectKey(object: {
   readonly metadata: { readonly name?: string | undefined; readonly namespace?: string | undefined };
 }): string {

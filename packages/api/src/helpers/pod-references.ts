@@ -24,7 +24,10 @@ function setOfNames(names: readonly (string | undefined)[]): Set<string> {
   return new Set(names.filter((name): name is string => Boolean(name)));
 }
 
-/** Returns the resource type of the first API object that the pod references. Static pods must not reference any. */
+/**
+ * Returns the resource type of the first API object that the pod references. Static pods must not reference
+ * any.
+ */
 export function apiReferenceOf(pod: Pod): string | undefined {
   const { serviceAccountName, resourceClaims = [], volumes = [] } = pod.spec;
   const sources = volumes.flatMap(({ projected }) => projected?.sources ?? []);

@@ -1,8 +1,8 @@
 /**
  * The resource requests of a pod, as the scheduler and the node count them, and its QoS class.
  * Invariants
- *   RES-1  a pod's request covers the most that runs at once: all containers plus all sidecars, or one init container plus the
- *          sidecars that start before it
+ *   RES-1  a pod's request covers the most that runs at once: all containers plus all sidecars, or one init
+ *          container plus the sidecars that start before it
  */
 import type { PodSpec, ResourceRequirements } from '../generated/types.ts';
 import {
@@ -36,7 +36,10 @@ export function amountOf(resource: string, quantity: string | number): number {
   return resource === 'cpu' ? cpuMillis(quantity) : bytesOf(quantity);
 }
 
-/** Formats an amount as a quantity; the inverse of `amountOf`. Uses a binary or decimal suffix, whichever gives the shorter string. */
+/**
+ * Formats an amount as a quantity; the inverse of `amountOf`. Uses a binary or decimal suffix, whichever
+ * gives the shorter string.
+ */
 export function quantityOf(resource: string, amount: number): string {
   if (resource === 'cpu') return quantityOfMillis(amount);
   const [binary, decimal] = [quantityOfBytes(amount), canonicalQuantity(amount)];
@@ -44,8 +47,8 @@ export function quantityOf(resource: string, amount: number): string {
 }
 
 /**
- * Returns the pod's peak resource requests (RES-1) plus the pod overhead. Pod-level resources take precedence over the sum of the
- * containers' requests.
+ * Returns the pod's peak resource requests (RES-1) plus the pod overhead. Pod-level resources take precedence
+ * over the sum of the containers' requests.
  */
 export function podRequests(pod: PodLike): ResourceAmounts {
   return podTotals(pod, 'requests');
@@ -93,8 +96,8 @@ export type QosClass = 'Guaranteed' | 'Burstable' | 'BestEffort';
 const QOS_RESOURCES = ['cpu', 'memory'] as const;
 
 /**
- * Returns the pod's QoS class: Guaranteed if every container has cpu and memory limits equal to its requests, BestEffort if no container
- * has requests or limits, and Burstable otherwise.
+ * Returns the pod's QoS class: Guaranteed if every container has cpu and memory limits equal to its requests,
+ * BestEffort if no container has requests or limits, and Burstable otherwise.
  */
 export function podQosClass({ spec }: PodLike): QosClass {
   const all: (DeepReadonly<ResourceRequirements> | undefined)[] =

@@ -1,6 +1,6 @@
 /**
- * What `kubectl get pods` prints about a pod. The Status column shows the phase, or a more specific reason: a failed init container, a
- * waiting or terminated container, or `Terminating`.
+ * What `kubectl get pods` prints about a pod. The Status column shows the phase, or a more specific reason: a
+ * failed init container, a waiting or terminated container, or `Terminating`.
  */
 import type { ContainerStateTerminated, ContainerStatus, Pod } from '../generated/types.ts';
 import { timestampMs } from '../kinds/shared/age.ts';
@@ -20,8 +20,8 @@ export interface PodSummary {
 }
 
 /**
- * Returns the Status column. This is normally `reason`, which is derived from the container states. A pod that is being deleted may show
- * `Terminating` or `Unknown` instead.
+ * Returns the Status column. This is normally `reason`, which is derived from the container states. A pod
+ * that is being deleted may show `Terminating` or `Unknown` instead.
  */
 function statusOf(pod: Pod, reason: string): string {
   if (pod.metadata.deletionTimestamp === undefined) return reason;
@@ -56,7 +56,10 @@ function firstReason({ status }: Pod): string {
   return status?.reason || status?.phase || '';
 }
 
-/** Adds the init containers to the summary. They run sequentially, so the first incomplete init container determines the pod's status. */
+/**
+ * Adds the init containers to the summary. They run sequentially, so the first incomplete init container
+ * determines the pod's status.
+ */
 function summarizeInit(pod: Pod, sidecars: ReadonlySet<string>, summary: PodSummary) {
   for (const [index, container] of (pod.status?.initContainerStatuses ?? []).entries()) {
     countRestarts(summary, container);
@@ -75,7 +78,10 @@ function summarizeInit(pod: Pod, sidecars: ReadonlySet<string>, summary: PodSumm
   return { summary, isInitializing: false };
 }
 
-/** Summarizes a pod that has finished initializing. From then on, only restarts of sidecars and regular containers are counted. */
+/**
+ * Summarizes a pod that has finished initializing. From then on, only restarts of sidecars and regular
+ * containers are counted.
+ */
 function summarizeRunning(pod: Pod, sidecars: ReadonlySet<string>, summary: PodSummary): PodSummary {
   const { status } = pod;
   summary.restartCount = 0;

@@ -41,8 +41,9 @@ export const CONTROL_PLANE_HINT =
   'or a kind cluster with KUBELAB_KIND_CONTROL_PLANE=pods';
 
 /**
- * Whether the pod is a placeholder for one of the lab's own processes, such as an API server or a node's kube-proxy. Such a pod runs no
- * containers. Its status is written by the supervisor of the process, so kubelets and controllers ignore it.
+ * Whether the pod is a placeholder for one of the lab's own processes, such as an API server or a node's
+ * kube-proxy. Such a pod runs no containers. Its status is written by the supervisor of the process, so
+ * kubelets and controllers ignore it.
  */
 export function isMemberPod(pod: {
   readonly spec?: { readonly schedulerName?: string | undefined } | undefined;
@@ -50,7 +51,9 @@ export function isMemberPod(pod: {
   return pod.spec?.schedulerName === MEMBERS_SCHEDULER;
 }
 
-/** The name by which the supervisor knows a member's pod, such as `etcd-1`. The pod may be named after a node. */
+/**
+ * The name by which the supervisor knows a member's pod, such as `etcd-1`. The pod may be named after a node.
+ */
 export function memberPodId({
   metadata: { name, labels, annotations },
 }: {
@@ -61,14 +64,14 @@ export function memberPodId({
 }
 
 /**
- * An annotation on pods in `kube-system`. It names a container that the node does not start, because kubelab runs a built-in component in
- * its place.
+ * An annotation on pods in `kube-system`. It names a container that the node does not start, because kubelab
+ * runs a built-in component in its place.
  */
 export const BUILT_IN_CONTAINER = 'kubelab.dev/built-in-container';
 
 /**
- * Returns the name of the pod's container that kubelab replaces with a built-in component. Used for add-ons such as `coredns` in clusters
- * created by `kubelab kind`, and for minikube's add-ons.
+ * Returns the name of the pod's container that kubelab replaces with a built-in component. Used for add-ons
+ * such as `coredns` in clusters created by `kubelab kind`, and for minikube's add-ons.
  */
 export function builtInContainer({
   metadata,
@@ -85,5 +88,8 @@ export function isMirrorPod(pod: AnyPod): boolean {
   return pod.metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined;
 }
 
-/** The annotation of metrics from hollow nodes. They run no processes, so their usage is declared, not measured. */
+/**
+ * The annotation of metrics from hollow nodes. They run no processes, so their usage is declared, not
+ * measured.
+ */
 export const DECLARED_USAGE = 'kubelab.dev/usage';

@@ -26,8 +26,8 @@ export function ruleAllows(rule: PolicyRule, request: RequestAttributes): boolea
 }
 
 /**
- * Returns whether any pattern matches the resource. A pattern is `pods`, `pods/log`, `*` (everything), or `*`/scale (that subresource of
- * any resource).
+ * Returns whether any pattern matches the resource. A pattern is `pods`, `pods/log`, `*` (everything), or
+ * `*`/scale (that subresource of any resource).
  */
 function resourceMatches(
   resources: readonly string[] | undefined,
@@ -102,8 +102,8 @@ export function admissionRuleMatches(
 }
 
 /**
- * Matches a resource against a rule pattern such as `pods`, `pods/status`, `pods/*`, `*`/scale, `*` (everything except subresources) or
- * `*`/`*` (everything).
+ * Matches a resource against a rule pattern such as `pods`, `pods/status`, `pods/*`, `*`/scale, `*`
+ * (everything except subresources) or `*`/`*` (everything).
  */
 function patternMatches(pattern: string, resource: string, subresource: string): boolean {
   const [wanted = '', sub = ''] = pattern.split('/', 2);

@@ -1,9 +1,9 @@
 import { ownValue } from './own-value.ts';
 
 /**
- * Compares two values like `apiequality.Semantic`. Undefined, null and an empty list are all treated as equal to a missing field. An empty
- * map is not, because a value such as `emptyDir: {}` is meaningful. Quantities are compared as text, because stored objects have them in
- * canonical form.
+ * Compares two values like `apiequality.Semantic`. Undefined, null and an empty list are all treated as equal
+ * to a missing field. An empty map is not, because a value such as `emptyDir: {}` is meaningful. Quantities
+ * are compared as text, because stored objects have them in canonical form.
  */
 export function semanticEqual(a: unknown, b: unknown): boolean {
   if (Object.is(a, b)) return true;

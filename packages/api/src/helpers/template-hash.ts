@@ -1,8 +1,8 @@
 /** Short, stable hashes of pod templates, as in `pod-template-hash`, and the alphabet of generated names. */
 
 /**
- * The characters of generated names (`k8s.io/apimachinery/pkg/util/rand`). Excludes vowels and easily confused characters, so that names do
- * not spell words by accident.
+ * The characters of generated names (`k8s.io/apimachinery/pkg/util/rand`). Excludes vowels and easily
+ * confused characters, so that names do not spell words by accident.
  */
 export const SAFE_ALPHABET = 'bcdfghjklmnpqrstvwxz2456789';
 
@@ -17,8 +17,9 @@ export function fnv1a32(bytes: Uint8Array, seed = FNV_OFFSET): number {
 }
 
 /**
- * Hashes a JSON value, ignoring the order of keys. A Deployment increments `collisionCount` to get a different hash for the same template
- * when the ReplicaSet name is taken. A count of 0 is the same as no count.
+ * Hashes a JSON value, ignoring the order of keys. A Deployment increments `collisionCount` to get a
+ * different hash for the same template when the ReplicaSet name is taken. A count of 0 is the same as no
+ * count.
  */
 export function hashOf(template: unknown, collisionCount = 0): string {
   const salt = collisionCount === 0 ? '' : `#${collisionCount}`;

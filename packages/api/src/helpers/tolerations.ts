@@ -6,8 +6,8 @@ type AnyTaint = DeepReadonly<Taint>;
 type AnyToleration = DeepReadonly<Toleration>;
 
 /**
- * Reports whether a toleration matches a taint. An empty effect matches any effect, and an empty key with `Exists` matches any key. An
- * unknown operator matches nothing.
+ * Reports whether a toleration matches a taint. An empty effect matches any effect, and an empty key with
+ * `Exists` matches any key. An unknown operator matches nothing.
  */
 export function tolerates(toleration: AnyToleration, taint: AnyTaint): boolean {
   const { key = '', effect = '', operator = '', value = '' } = toleration;

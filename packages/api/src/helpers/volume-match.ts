@@ -1,4 +1,7 @@
-/** Finds the PersistentVolume for a claim. Used by the volume binder, and by the scheduler for a particular node. */
+/**
+ * Finds the PersistentVolume for a claim. Used by the volume binder, and by the scheduler for a particular
+ * node.
+ */
 import type {
   ObjectReference,
   PersistentVolume,
@@ -24,7 +27,8 @@ export const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
 export const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 
 /**
- * Returns the name of the PersistentVolumeClaim that a pod's volume references, or of the claim that is created for an ephemeral volume.
+ * Returns the name of the PersistentVolumeClaim that a pod's volume references, or of the claim that is
+ * created for an ephemeral volume.
  */
 export function claimNameOf(
   { metadata }: DeepReadonly<Pod>,
@@ -53,8 +57,8 @@ export function storageCapacity(volume: AnyVolume): number {
 }
 
 /**
- * Whether the volume's `claimRef` refers to this claim. The uid is only compared if it is set, because a volume can be reserved before the
- * claim exists.
+ * Whether the volume's `claimRef` refers to this claim. The uid is only compared if it is set, because a
+ * volume can be reserved before the claim exists.
  */
 export function isReservedFor(volume: AnyVolume, claim: AnyClaim): boolean {
   const { name, namespace, uid } = volume.spec?.claimRef ?? {};
@@ -82,7 +86,10 @@ export function volumeMismatch(volume: AnyVolume, claim: AnyClaim): string | und
 export interface MatchOptions {
   /** Whether the volume is accessible from the pod's node. Default: all volumes are. */
   readonly isReachable?: (volume: AnyVolume) => boolean;
-  /** If true, only volumes that are pre-bound to the claim can match. Other volumes must not be bound until a pod uses the claim. */
+  /**
+   * If true, only volumes that are pre-bound to the claim can match. Other volumes must not be bound until a
+   * pod uses the claim.
+   */
   readonly onlyReserved?: boolean;
   /** If true, the smallest volume is chosen, however many access modes it has. */
   readonly onlyBySize?: boolean;
@@ -91,8 +98,9 @@ export interface MatchOptions {
 }
 
 /**
- * Returns the volume that is reserved for the claim, or else a suitable free one. Among free volumes, it picks the one with the fewest
- * access modes, so that more versatile volumes stay free. The smallest size breaks a tie.
+ * Returns the volume that is reserved for the claim, or else a suitable free one. Among free volumes, it
+ * picks the one with the fewest access modes, so that more versatile volumes stay free. The smallest size
+ * breaks a tie.
  */
 export function findVolume(
   claim: AnyClaim,

@@ -1,4 +1,7 @@
-/** The list of the built-in kinds. `index.ts` fails to compile if a kind is missing here or has the wrong rules. */
+/**
+ * The list of the built-in kinds. `index.ts` fails to compile if a kind is missing here or has the wrong
+ * rules.
+ */
 export {
   mutatingPolicyRules as MutatingAdmissionPolicy,
   validatingPolicyRules as ValidatingAdmissionPolicy,

@@ -1,6 +1,7 @@
 /**
- * Lists each kind's field selector and quota rules, which are kept in separate `fields.ts` and `quota.ts` files. This lets clients use
- * field selectors, and the quota controller use quota rules, without loading all rules of all kinds.
+ * Lists each kind's field selector and quota rules, which are kept in separate `fields.ts` and `quota.ts`
+ * files. This lets clients use field selectors, and the quota controller use quota rules, without loading all
+ * rules of all kinds.
  */
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import * as kinds from '../generated/kinds.ts';

@@ -6,8 +6,8 @@ import * as builtIn from './built-in.ts';
 type Kinds = typeof kinds;
 
 /**
- * The names of all kinds in the published API. Names with a version, such as `ResourceV1beta1DeviceClass`, are excluded, because all
- * versions of a kind share the same rules.
+ * The names of all kinds in the published API. Names with a version, such as `ResourceV1beta1DeviceClass`,
+ * are excluded, because all versions of a kind share the same rules.
  */
 type BuiltInKind = Exclude<keyof Kinds, `${string}V${number}${string}`> | 'EventsV1Event';
 
@@ -21,7 +21,10 @@ const BY_RESOURCE = new Map(
   ]),
 );
 
-/** Returns `rt.rules` if set, and otherwise the rules of the built-in resource with the same name. An unknown resource has no rules. */
+/**
+ * Returns `rt.rules` if set, and otherwise the rules of the built-in resource with the same name. An unknown
+ * resource has no rules.
+ */
 export function rulesOf(rt: NamedResource & WithRules): KindRules {
   return rt.rules ?? BY_RESOURCE.get(qualifiedResource(rt)) ?? {};
 }

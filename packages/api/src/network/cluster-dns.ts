@@ -25,8 +25,8 @@ export const DNS_SCRAPE_ANNOTATIONS = { 'prometheus.io/port': '9153', 'prometheu
 export const NODE_DNS_IMAGE = 'kubelab';
 
 /**
- * Whether the Deployment represents the DNS servers that run on the nodes. It then has no ReplicaSets: the cluster
- * DNS controller writes its status. With any other image it is an ordinary Deployment.
+ * Whether the Deployment represents the DNS servers that run on the nodes. It then has no ReplicaSets: the
+ * cluster DNS controller writes its status. With any other image it is an ordinary Deployment.
  */
 export function isNodeDnsDeployment({ metadata, spec }: DeepReadonly<Deployment>): boolean {
   return (
@@ -47,7 +47,10 @@ export function restartedCondition(nodeName: string, restart: string) {
   return { type: `kubelab.dev/${nodeName}`, status: 'True', reason: 'Restarted', message };
 }
 
-/** Returns the Corefile with kubeadm's lines and indentation, because scripts that edit it with `sed` rely on them. */
+/**
+ * Returns the Corefile with kubeadm's lines and indentation, because scripts that edit it with `sed` rely on
+ * them.
+ */
 export function defaultCorefile(clusterDomain: string): string {
   return `.:53 {
     errors

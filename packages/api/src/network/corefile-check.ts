@@ -1,6 +1,6 @@
 /**
- * Validates a Corefile's plugins and options as CoreDNS does, and lists those that kubelab's DNS server lacks.
- * The DNS server and the API server's warnings both use it. Pure.
+ * Validates a Corefile's plugins and options as CoreDNS does, and lists those that kubelab's DNS server
+ * lacks. The DNS server and the API server's warnings both use it. Pure.
  */
 import { parseIp } from '@kubelab/component-base/ip';
 import { isImport } from './corefile.ts';

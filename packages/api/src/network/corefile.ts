@@ -1,4 +1,7 @@
-/** Summarizes a Corefile's `hosts`, `forward` and `cache` for tools that predict answers, and compares zones. Pure. */
+/**
+ * Summarizes a Corefile's `hosts`, `forward` and `cache` for tools that predict answers, and compares zones.
+ * Pure.
+ */
 import { type IpNetwork, parseIp, parseNetwork } from '@kubelab/component-base/ip';
 import { type Line, readCorefile } from './corefile-syntax.ts';
 
@@ -25,13 +28,16 @@ const CACHE_SECONDS = 30;
 /** Plugins that do not change which addresses a name has. */
 const IMPLIED = new Set('errors health ready kubernetes prometheus log loop reload loadbalance'.split(' '));
 /**
- * Matches the plugin options in kubeadm's default Corefile. These are not reported as unsupported, so that notices only concern a user's
- * own edits.
+ * Matches the plugin options in kubeadm's default Corefile. These are not reported as unsupported, so that
+ * notices only concern a user's own edits.
  */
 const USUAL_OPTIONS =
   /^(pods insecure|fallthrough( in-addr\.arpa| ip6\.arpa)*|ttl 30|max_concurrent \d+|disable \S+ \S+|lameduck \S+)$/;
 
-/** Parses a Corefile. If `clusterDomain` is set, the notices also report settings that conflict with the server's built-in behaviour. */
+/**
+ * Parses a Corefile. If `clusterDomain` is set, the notices also report settings that conflict with the
+ * server's built-in behaviour.
+ */
 export function parseCorefile(text: string, clusterDomain?: string): NamesConfig {
   return namesConfig(readCorefile(text).blocks, clusterDomain);
 }
@@ -102,7 +108,9 @@ function addHost(hosts: Map<string, string[]>, [address = '', ...names]: readonl
   }
 }
 
-/** Returns a zone's domains: `example.org` for `example.org:53`, `.` for `.:53`, and reverse zones for a CIDR. */
+/**
+ * Returns a zone's domains: `example.org` for `example.org:53`, `.` for `.:53`, and reverse zones for a CIDR.
+ */
 export function domainsOfZone(zone: string): string[] {
   const name = zone
     .toLowerCase()

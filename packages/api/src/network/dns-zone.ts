@@ -28,8 +28,8 @@ export type DnsRecord = { readonly name: string; readonly ttl: number } & (
 );
 
 /**
- * The result of a lookup in the cluster's zone. `unknown` is NXDOMAIN. An empty list of records means that the name exists but has no
- * records of this type. `elsewhere` means that the name is outside the zone.
+ * The result of a lookup in the cluster's zone. `unknown` is NXDOMAIN. An empty list of records means that
+ * the name exists but has no records of this type. `elsewhere` means that the name is outside the zone.
  */
 export type ZoneAnswer =
   | {
@@ -48,8 +48,8 @@ const UNKNOWN: ZoneAnswer = { kind: 'unknown' };
 const ELSEWHERE: ZoneAnswer = { kind: 'elsewhere' };
 
 /**
- * Answers a query according to the Kubernetes DNS specification (version 1.1.0). The records cover Services, their named ports, the
- * endpoints of headless Services, and pod addresses.
+ * Answers a query according to the Kubernetes DNS specification (version 1.1.0). The records cover Services,
+ * their named ports, the endpoints of headless Services, and pod addresses.
  *
  * DNS-1: names are compared case-insensitively.
  *

@@ -4,7 +4,9 @@ import type { DeepReadonly } from '../helpers/deep-readonly.ts';
 /** The `spec.controllerName` value of the GatewayClasses that the built-in controller serves. */
 export const GATEWAY_CONTROLLER = 'kubelab.io/gateway';
 
-/** A pattern is an exact name, a wildcard (`*.example.org` matches any number of labels), or '' for all hosts. */
+/**
+ * A pattern is an exact name, a wildcard (`*.example.org` matches any number of labels), or '' for all hosts.
+ */
 export function hostMatches(pattern: string, host: string): boolean {
   if (pattern === '' || pattern === host) return true;
   return pattern.startsWith('*.') && host.length >= pattern.length && host.endsWith(pattern.slice(1));
@@ -52,8 +54,8 @@ export type Grant = DeepReadonly<{
 }>;
 
 /**
- * Reports whether an object may reference another object. References within a namespace are always allowed, and cross-namespace references
- * require a ReferenceGrant.
+ * Reports whether an object may reference another object. References within a namespace are always allowed,
+ * and cross-namespace references require a ReferenceGrant.
  */
 export function isGranted(
   grants: readonly Grant[],

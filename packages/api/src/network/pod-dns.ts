@@ -13,7 +13,10 @@ const SEARCHES_MAX = 32;
 const SERVERS_MAX = 3;
 
 export interface NodeDns extends DnsConfig {
-  /** True if this configuration differs from the node's resolv.conf. In that case, pods cannot use that file directly. */
+  /**
+   * True if this configuration differs from the node's resolv.conf. In that case, pods cannot use that file
+   * directly.
+   */
   readonly isChanged?: boolean;
   /** A server that pods can reach, and that forwards to `servers`. */
   readonly forwarder?: string | undefined;
@@ -66,8 +69,9 @@ export function podDns({
   const { dnsConfig, dnsPolicy = 'ClusterFirst', hostNetwork = false } = pod.spec;
   const isClusterFirst =
     dnsPolicy === 'ClusterFirstWithHostNet' || (dnsPolicy === 'ClusterFirst' && !hostNetwork);
-  // Pods cannot reach a name server on the node's loopback address, which is common if the node is itself a container. In that case they
-  // use the node's forwarder, or else cluster DNS. Both forward queries to that server.
+  // Pods cannot reach a name server on the node's loopback address, which is common if the node is itself a
+  // container. In that case they use the node's forwarder, or else cluster DNS. Both forward queries to that
+  // server.
   const isOutOfReach =
     !hostNetwork &&
     nodeDns.servers.length > 0 &&
@@ -99,7 +103,10 @@ function clusterSearches(namespace: string, domain: string): string[] {
   return domain === '' ? [] : [`${namespace}.svc.${domain}`, `svc.${domain}`, domain];
 }
 
-/** Merges DNS options. An option in the pod's `dnsConfig` replaces the option with the same name from its DNS policy. */
+/**
+ * Merges DNS options. An option in the pod's `dnsConfig` replaces the option with the same name from its DNS
+ * policy.
+ */
 function mergeOptions(base: readonly string[], own: readonly string[]): string[] {
   return [...new Map([...base, ...own].map((option) => [option.split(':')[0], option])).values()];
 }
@@ -114,7 +121,10 @@ export function podHostname(pod: PodObject): string {
   return name.slice(0, 63).replace(/[-.]+$/, '');
 }
 
-/** Returns the DNS domain that the pod gets from its headless Service, or undefined if the pod has no subdomain. */
+/**
+ * Returns the DNS domain that the pod gets from its headless Service, or undefined if the pod has no
+ * subdomain.
+ */
 export function podDomain(pod: PodObject, domain: string): string | undefined {
   const { subdomain } = pod.spec;
   return subdomain === undefined || subdomain === ''

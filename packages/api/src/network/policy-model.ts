@@ -1,4 +1,7 @@
-/** Resolves the selectors and port names of NetworkPolicies. kube-proxy builds packet rules from this, and `why` predicts them. */
+/**
+ * Resolves the selectors and port names of NetworkPolicies. kube-proxy builds packet rules from this, and
+ * `why` predicts them.
+ */
 import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
 import { isPodTerminal } from '../helpers/pods.ts';
 import type { DeepReadonly, Namespace, NetworkPolicy, Pod, Service } from '../index.ts';
@@ -12,8 +15,8 @@ export interface PolicySubjects {
   /** The Services of Ingresses and Gateways show the ports of the ingress controller. */
   readonly services: readonly DeepReadonly<Service>[];
   /**
-   * The cluster DNS addresses. If the DNS server runs directly on the nodes, network policies treat it as if it ran in the usual
-   * `kube-dns` pods.
+   * The cluster DNS addresses. If the DNS server runs directly on the nodes, network policies treat it as if
+   * it ran in the usual `kube-dns` pods.
    */
   readonly dnsAddresses: readonly string[];
   /** The addresses of all nodes, from which the ingress controller connects to pods. */
@@ -42,7 +45,10 @@ interface Port {
   readonly protocol: string;
   readonly port: number;
   readonly name?: string | undefined;
-  /** The port of the Service that leads here. A controller in a pod would listen on it, so policies may name it. */
+  /**
+   * The port of the Service that leads here. A controller in a pod would listen on it, so policies may name
+   * it.
+   */
   readonly servicePort?: number;
 }
 
@@ -194,7 +200,8 @@ export function directionsOf({ spec }: DeepReadonly<NetworkPolicy>): Direction[]
 }
 
 /**
- * Returns the pod as a policy endpoint. `hostNetwork` pods are omitted: they share the node's address, so policies do not apply to them.
+ * Returns the pod as a policy endpoint. `hostNetwork` pods are omitted: they share the node's address, so
+ * policies do not apply to them.
  */
 function endpointOf(pod: DeepReadonly<Pod>, family: IpFamily): Endpoint[] {
   const { podIP = '', podIPs = [{ ip: podIP }] } = pod.status ?? {};

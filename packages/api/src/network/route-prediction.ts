@@ -17,14 +17,19 @@ export interface RouteQuestion {
 export interface RoutePrediction {
   readonly status: 'ok' | 'failed' | 'unknown';
   readonly text: string;
-  /** The Service ports, such as `default/web:80`, that may get the request. An invalid backend is undefined. */
+  /**
+   * The Service ports, such as `default/web:80`, that may get the request. An invalid backend is undefined.
+   */
   readonly backends?: readonly (
     | { id: string; targets: readonly { host: string; port: number }[] }
     | undefined
   )[];
   readonly isUnmatched?: boolean;
   readonly next?: string;
-  /** The field to replace in order to follow `next`. `path` is a JSON pointer, and `risk` is a warning about the change. */
+  /**
+   * The field to replace in order to follow `next`. `path` is a JSON pointer, and `risk` is a warning about
+   * the change.
+   */
   readonly fix?:
     | { namespace: string | undefined; object: string; path: string; value: unknown; risk?: string }
     | undefined;

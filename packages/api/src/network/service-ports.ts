@@ -36,17 +36,22 @@ export interface ServicePort {
   /** The external addresses to which the source ranges apply. */
   readonly guardedAddresses?: readonly string[] | undefined;
   readonly nodePort?: number | undefined;
-  /** How long a client's connections keep going to the same endpoint. Undefined if the Service has no session affinity. */
+  /**
+   * How long a client's connections keep going to the same endpoint. Undefined if the Service has no session
+   * affinity.
+   */
   readonly affinitySeconds?: number | undefined;
   /** The endpoints for connections from within the cluster. */
   readonly internal: readonly Target[];
-  /** The endpoints for connections from outside. With externalTrafficPolicy Local, only those on this node. */
+  /**
+   * The endpoints for connections from outside. With externalTrafficPolicy Local, only those on this node.
+   */
   readonly external: readonly Target[];
   /** Whether the client's address is preserved, as with externalTrafficPolicy Local. */
   readonly keepsSource: boolean;
   /**
-   * All endpoints, regardless of traffic policies. They are the targets when a pod or the node itself connects to an external address or a
-   * node port.
+   * All endpoints, regardless of traffic policies. They are the targets when a pod or the node itself
+   * connects to an external address or a node port.
    */
   readonly everywhere: readonly Target[];
   /** The endpoints that keep their UDP flows, even if they get no new ones because they are terminating. */
@@ -59,9 +64,9 @@ export interface Target {
 }
 
 /**
- * Computes the ports to proxy. PROXY-1: targets are exactly the ready endpoints or, if none is ready, the terminating endpoints that are
- * still serving. PROXY-2: the result does not depend on the order of the input. Each IP family has its own ports, so a client is never sent
- * to an endpoint of the other family.
+ * Computes the ports to proxy. PROXY-1: targets are exactly the ready endpoints or, if none is ready, the
+ * terminating endpoints that are still serving. PROXY-2: the result does not depend on the order of the
+ * input. Each IP family has its own ports, so a client is never sent to an endpoint of the other family.
  */
 export function servicePorts(
   services: readonly DeepReadonly<Service>[],
@@ -88,8 +93,8 @@ interface Known extends Place {
 }
 
 /**
- * Caches the computed ports of each Service, because usually only one Service changes between syncs. Comparing objects by identity is safe,
- * because objects in informer caches are never modified.
+ * Caches the computed ports of each Service, because usually only one Service changes between syncs.
+ * Comparing objects by identity is safe, because objects in informer caches are never modified.
  */
 const known = { IPv4: new WeakMap<object, Known>(), IPv6: new WeakMap<object, Known>() } as const;
 
@@ -114,8 +119,8 @@ function knownPorts(
 }
 
 /**
- * Reports whether this proxy handles the Service. Headless and ExternalName Services only exist in DNS, and the `service-proxy-name` label
- * assigns a Service to another proxy.
+ * Reports whether this proxy handles the Service. Headless and ExternalName Services only exist in DNS, and
+ * the `service-proxy-name` label assigns a Service to another proxy.
  */
 function isProxied(service: DeepReadonly<Service>): boolean {
   const { clusterIP, type } = service.spec;
@@ -125,8 +130,8 @@ function isProxied(service: DeepReadonly<Service>): boolean {
 }
 
 /**
- * Returns the name of the EndpointSlice's Service. Returns '' if the slice has the headless label, because such slices are only used for
- * DNS.
+ * Returns the name of the EndpointSlice's Service. Returns '' if the slice has the headless label, because
+ * such slices are only used for DNS.
  */
 export function proxiedServiceOf({ metadata: { labels = {} } }: DeepReadonly<EndpointSlice>): string {
   return 'service.kubernetes.io/headless' in labels ? '' : (labels[SERVICE_NAME_LABEL] ?? '');
@@ -212,8 +217,9 @@ interface Place {
 }
 
 /**
- * Filters endpoints by their topology hints, trying node hints first and then zone hints. PROXY-4: a kind of hint is only used if every
- * ready endpoint has one and at least one matches this node. Filtering therefore never leaves a client without endpoints.
+ * Filters endpoints by their topology hints, trying node hints first and then zone hints. PROXY-4: a kind of
+ * hint is only used if every ready endpoint has one and at least one matches this node. Filtering therefore
+ * never leaves a client without endpoints.
  */
 function nearest(candidates: readonly Candidate[]): readonly Candidate[] {
   const ready = candidates.filter(isEndpointReady);
@@ -227,7 +233,10 @@ function nearest(candidates: readonly Candidate[]): readonly Candidate[] {
 interface Candidate extends Target {
   readonly conditions: DeepReadonly<Endpoint>['conditions'];
   readonly isLocal: boolean;
-  /** Whether the endpoint's topology hints include this node or zone. Undefined if the endpoint has no such hint. */
+  /**
+   * Whether the endpoint's topology hints include this node or zone. Undefined if the endpoint has no such
+   * hint.
+   */
   readonly isForNode: boolean | undefined;
   readonly isForZone: boolean | undefined;
 }
@@ -244,7 +253,8 @@ function endpointsOf(
       ({ name = '', protocol = 'TCP' }) =>
         name === (wanted.name ?? '') && protocol === (wanted.protocol ?? 'TCP'),
     )?.port;
-    // Skip invalid port numbers. The API accepts them, but a single one would make the kernel reject the whole transaction.
+    // Skip invalid port numbers. The API accepts them, but a single one would make the kernel reject the
+    // whole transaction.
     if (port === undefined || port < 1 || port > 65_535) continue;
     for (const { addresses, conditions, hints, nodeName: node } of slice.endpoints ?? []) {
       const address = addresses[0];
@@ -295,8 +305,8 @@ export interface HealthCheck {
 }
 
 /**
- * Returns the health-check node ports. Load balancers use them to find the nodes that have an endpoint of a Service with
- * externalTrafficPolicy Local.
+ * Returns the health-check node ports. Load balancers use them to find the nodes that have an endpoint of a
+ * Service with externalTrafficPolicy Local.
  */
 export function healthChecks(
   services: readonly DeepReadonly<Service>[],

@@ -1,8 +1,10 @@
 /**
- * Builds the OpenAPI documents. OpenAPI v3 has an index and one document per group version, and v2 is a single document.
+ * Builds the OpenAPI documents. OpenAPI v3 has an index and one document per group version, and v2 is a
+ * single document.
  *
- * Servers use `writeOpenapiV3` and `writeOpenapiV2`, which write a document incrementally as bytes. Code that needs to inspect a document
- * uses the functions that return objects. The v3 index needs only each document's hash, which is derived from the schema table.
+ * Servers use `writeOpenapiV3` and `writeOpenapiV2`, which write a document incrementally as bytes. Code that
+ * needs to inspect a document uses the functions that return objects. The v3 index needs only each document's
+ * hash, which is derived from the schema table.
  */
 import { createHash } from 'node:crypto';
 import table from '../generated/schema.json' with { type: 'json' };
@@ -34,8 +36,8 @@ export interface OpenapiIndex {
 }
 
 /**
- * Returns the response body for `GET /openapi/v3`, with keys such as `api/v1` and `apis/apps/v1`. Each URL contains a hash, so that clients
- * can detect when their cached document is stale.
+ * Returns the response body for `GET /openapi/v3`, with keys such as `api/v1` and `apis/apps/v1`. Each URL
+ * contains a hash, so that clients can detect when their cached document is stale.
  */
 export function openapiV3Index(served: Served = resources): OpenapiIndex {
   const paths = [...documentsOf(served).keys()].map((path): [string, { serverRelativeURL: string }] => [
@@ -60,7 +62,10 @@ function sha512(text: string): string {
   return createHash('sha512').update(text).digest('hex').toUpperCase();
 }
 
-/** Returns the response body for `GET /openapi/v3/<path>`, or undefined if there is no such document. Blocks for about 20 ms. */
+/**
+ * Returns the response body for `GET /openapi/v3/<path>`, or undefined if there is no such document. Blocks
+ * for about 20 ms.
+ */
 export function openapiV3(path: string, served: Served = resources): Json | undefined {
   const under = servedUnder(path, served);
   if (under.length === 0) return undefined;
@@ -81,7 +86,10 @@ export function writeOpenapiV3(
   return under.length === 0 ? undefined : writeDocument('v3-json', API_VERSION, under, namesOf(under));
 }
 
-/** Returns the response body for `GET /openapi/v2`. Blocks for about 100 ms, and longer with many custom resources. */
+/**
+ * Returns the response body for `GET /openapi/v2`. Blocks for about 100 ms, and longer with many custom
+ * resources.
+ */
 export function openapiV2(served: Served = resources): Json {
   const all = [...documentsOf(served).values()].flat();
   const schemas = Object.entries(schemasFor(namesOf(all), readDescriptions()));
@@ -104,7 +112,10 @@ export function writeOpenapiV2(
   return writeDocument(`v2-${form}`, API_VERSION, all, namesOf(all), remote);
 }
 
-/** Groups the resources by OpenAPI document. Resources whose kind has no definition in the schema table are left out. */
+/**
+ * Groups the resources by OpenAPI document. Resources whose kind has no definition in the schema table are
+ * left out.
+ */
 const documentsOf = oncePer((served: Served) => {
   const defined = served.filter(({ schema }) => hasDefinition(schema));
   return Map.groupBy(defined, pathOf);

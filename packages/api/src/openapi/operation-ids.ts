@@ -2,15 +2,18 @@
 import type { ServedResource } from '../scheme.ts';
 
 /**
- * Builds an operation ID. `before` is a word such as `Collection` or `Namespaced` that goes before the kind. `after` is the subresource or
- * `ForAllNamespaces`, and goes after the kind.
+ * Builds an operation ID. `before` is a word such as `Collection` or `Namespaced` that goes before the kind.
+ * `after` is the subresource or `ForAllNamespaces`, and goes after the kind.
  */
 export function operationId(verb: string, resource: ServedResource, before: string, after: string): string {
   const place = `${identifier(groupOf(resource), true)}${identifier(resource.version, true)}`;
   return `${verb}${place}${before}${resource.kind}${identifier(after, true)}`;
 }
 
-/** Returns the operation's tag, such as `core_v1`. Client generators put operations with the same tag in one class. */
+/**
+ * Returns the operation's tag, such as `core_v1`. Client generators put operations with the same tag in one
+ * class.
+ */
 export function operationTag(resource: ServedResource): string {
   return `${identifier(groupOf(resource), false)}_${identifier(resource.version, false)}`;
 }

@@ -5,7 +5,10 @@ import type { ServedResource, ServedSubresource } from '../scheme.ts';
 import { operationId, operationTag } from './operation-ids.ts';
 import { type Json, PATCH_REF, schemaRef } from './schemas.ts';
 
-/** The query parameters of list and watch requests, as in the Kubernetes API reference. The constants below cover the other actions. */
+/**
+ * The query parameters of list and watch requests, as in the Kubernetes API reference. The constants below
+ * cover the other actions.
+ */
 const LIST_QUERY = {
   allowWatchBookmarks: 'boolean',
   continue: 'string',
@@ -19,8 +22,8 @@ const LIST_QUERY = {
   watch: 'boolean',
 };
 /**
- * The query parameters of write requests. `fieldValidation` must be listed, or kubectl validates objects itself instead of leaving that to
- * the server.
+ * The query parameters of write requests. `fieldValidation` must be listed, or kubectl validates objects
+ * itself instead of leaving that to the server.
  */
 const WRITE_QUERY = { dryRun: 'string', fieldManager: 'string', fieldValidation: 'string' };
 const { allowWatchBookmarks: _bookmarks, watch: _watch, ...SELECTION_QUERY } = LIST_QUERY;
@@ -177,7 +180,8 @@ function pathItem(place: Place, actions: readonly Action[]): Json {
 
 function operation(place: Place, action: Action): Json {
   const { resource, subresource, schema } = place;
-  // A custom resource's `scale` subresource is listed under the custom resource's own group, version and kind.
+  // A custom resource's `scale` subresource is listed under the custom resource's own group, version and
+  // kind.
   const { group, version, kind } = isCustom(resource) ? resource : (subresource ?? resource);
   const isConnection = subresource !== undefined && schema === undefined;
   const rest = isConnection ? connection() : exchange(place, action);
@@ -196,7 +200,9 @@ function operation(place: Place, action: Action): Json {
 
 const UNAUTHORIZED = { 401: { description: 'Unauthorized' } };
 
-/** Describes a connect operation, such as `exec` or `proxy`, in which the server forwards the client's data. */
+/**
+ * Describes a connect operation, such as `exec` or `proxy`, in which the server forwards the client's data.
+ */
 function connection(): Json {
   return {
     responses: { 200: { description: 'OK', ...contentOf(ANY_TYPE, { type: 'string' }) }, ...UNAUTHORIZED },
@@ -221,7 +227,8 @@ function exchange(place: Place, { action, query, codes = {} }: Action): Json {
 
 function bodyOf(action: string, schema: string | undefined, resource: ServedResource): Json | undefined {
   if (action === 'patch') {
-    // kubectl sends strategic merge patches to any endpoint that lists this type, so list it only where it is supported.
+    // kubectl sends strategic merge patches to any endpoint that lists this type, so list it only where it is
+    // supported.
     const types = PATCH_TYPES.filter(
       (type) => rulesOf(resource).hasMergeKeys !== false || !type.includes('strategic'),
     );

@@ -13,7 +13,10 @@ const REF = '#/definitions/';
 const METHODS = ['get', 'put', 'post', 'delete', 'patch'] as const;
 const KIND = 'x-kubernetes-group-version-kind';
 
-/** Extracts the paths below `prefix`, and the definitions that they use. Returns undefined if `value` is not an OpenAPI v2 document. */
+/**
+ * Extracts the paths below `prefix`, and the definitions that they use. Returns undefined if `value` is not
+ * an OpenAPI v2 document.
+ */
 export function remoteDocumentOf(value: unknown, prefix: string): RemoteDocument | undefined {
   const { swagger = '2.0', paths, definitions = {}, parameters = {} } = (value ?? {}) as Record<string, Json>;
   if (swagger !== ('2.0' as unknown) || paths === undefined) return undefined;
@@ -51,8 +54,9 @@ function pathItemOf(item: Json, shared: Json): PathItemV2 {
 }
 
 /**
- * Resolves name conflicts between an aggregated server's definitions and existing ones. `known` looks up an existing definition by name. If
- * a name is taken, the new definition is omitted when it is identical to the existing one, and renamed otherwise.
+ * Resolves name conflicts between an aggregated server's definitions and existing ones. `known` looks up an
+ * existing definition by name. If a name is taken, the new definition is omitted when it is identical to the
+ * existing one, and renamed otherwise.
  */
 export function withoutConflicts(
   { paths, definitions }: RemoteDocument,
@@ -76,8 +80,8 @@ export function withoutConflicts(
 }
 
 /**
- * Compares two definitions, ignoring `x-kubernetes-group-version-kind`. That field differs even for shared types such as DeleteOptions,
- * because each server registers those types under its own API groups.
+ * Compares two definitions, ignoring `x-kubernetes-group-version-kind`. That field differs even for shared
+ * types such as DeleteOptions, because each server registers those types under its own API groups.
  */
 function isSame(a: Json, b: Json): boolean {
   return isDeepStrictEqual({ ...a, [KIND]: undefined }, { ...b, [KIND]: undefined });

@@ -52,7 +52,9 @@ const ID_OF_SCALAR: Readonly<Record<string, string>> = {
   time: `${META}.Time`,
 };
 
-/** Fields whose types have their own names in OpenAPI, although the schema table treats them as generic types. */
+/**
+ * Fields whose types have their own names in OpenAPI, although the schema table treats them as generic types.
+ */
 const ID_OF_FIELD: Readonly<Record<string, string>> = {
   [`${META}.ManagedFieldsEntry.fieldsV1`]: `${META}.FieldsV1`,
   [`${EXTENSIONS}.JSONSchemaProps.additionalItems`]: `${EXTENSIONS}.JSONSchemaPropsOrBool`,
@@ -70,7 +72,9 @@ const PLAIN_SCALARS: Readonly<Record<string, Json>> = {
   string: { type: 'string' },
 };
 
-/** Builds the `components.schemas` section from the named definitions and all definitions that they reference. */
+/**
+ * Builds the `components.schemas` section from the named definitions and all definitions that they reference.
+ */
 export function schemasFor(names: Iterable<string>, descriptions: Descriptions): Json {
   const definitions = [...reachableFrom(names)];
   const schemas = definitions.map((definition): [string, unknown] => [
@@ -81,7 +85,10 @@ export function schemasFor(names: Iterable<string>, descriptions: Descriptions):
   return Object.fromEntries(schemas.toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }
 
-/** Yields the given definitions and every definition that they reference, directly or indirectly, without duplicates. */
+/**
+ * Yields the given definitions and every definition that they reference, directly or indirectly, without
+ * duplicates.
+ */
 export function* reachableFrom(names: Iterable<string>): Generator<Definition> {
   const seen = new Set(Object.keys(NAMED_SCALARS));
   const queue = [...names];
@@ -173,8 +180,8 @@ function withEnum(type: Json, values: readonly string[] | undefined): Json {
 }
 
 /**
- * Returns a field's schema. If the field has a description, its `$ref` is wrapped in `allOf`, because siblings of a plain `$ref` are
- * ignored.
+ * Returns a field's schema. If the field has a description, its `$ref` is wrapped in `allOf`, because
+ * siblings of a plain `$ref` are ignored.
  */
 function fieldSchema(field: Field, description: Json, scalar?: string): Json {
   if (field.type === 'array') return { type: 'array', items: itemSchema(field, scalar) };

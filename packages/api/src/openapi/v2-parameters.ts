@@ -1,11 +1,14 @@
 /**
- * Defines common parameters once for the whole OpenAPI v2 document. If each operation repeated them, they would make up a third of the
- * `paths` section.
+ * Defines common parameters once for the whole OpenAPI v2 document. If each operation repeated them, they
+ * would make up a third of the `paths` section.
  */
 import { QUERY_TYPES } from './paths.ts';
 import type { ParameterV2, PathItemV2 } from './v2-paths.ts';
 
-/** These two parameters are repeated in each operation, because older versions of kubectl only look for them there. */
+/**
+ * These two parameters are repeated in each operation, because older versions of kubectl only look for them
+ * there.
+ */
 const NOT_SHARED = new Set(['dryRun', 'fieldValidation']);
 const REF = '#/parameters/';
 

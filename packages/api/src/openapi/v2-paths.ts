@@ -1,6 +1,6 @@
 /**
- * Converts the paths of an OpenAPI v3 document to v2. In v2, the request body is a parameter, and media types are listed in `consumes` and
- * `produces`.
+ * Converts the paths of an OpenAPI v3 document to v2. In v2, the request body is a parameter, and media types
+ * are listed in `consumes` and `produces`.
  */
 import type { Json } from './schemas.ts';
 

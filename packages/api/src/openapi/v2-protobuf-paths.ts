@@ -1,4 +1,7 @@
-/** Encodes `Paths` of gnostic's `openapi.v2.Document`. kubectl 1.26 and earlier use it to check whether the server supports `dryRun`. */
+/**
+ * Encodes `Paths` of gnostic's `openapi.v2.Document`. kubectl 1.26 and earlier use it to check whether the
+ * server supports `dryRun`.
+ */
 import type { Json } from './schemas.ts';
 import type { OperationV2, ParameterV2, PathItemV2 } from './v2-paths.ts';
 import { type Fields, extensions, flag, message, named, text } from './wire.ts';

@@ -1,6 +1,6 @@
 /**
- * Encodes an OpenAPI v2 document as protobuf, the only format that kubectl accepts. Messages and field numbers are those of gnostic's
- * `openapi.v2.Document`.
+ * Encodes an OpenAPI v2 document as protobuf, the only format that kubectl accepts. Messages and field
+ * numbers are those of gnostic's `openapi.v2.Document`.
  */
 import type { Json } from './schemas.ts';
 import type { PathItemV2 } from './v2-paths.ts';

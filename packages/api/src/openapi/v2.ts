@@ -1,6 +1,7 @@
 /**
- * Builds the OpenAPI v2 document, which covers all API groups. kubectl uses it for the validation that the server cannot do, such as
- * validating a `List` in a file or a kind that is not served. Older kubectl versions also use it to check whether `dryRun` is supported.
+ * Builds the OpenAPI v2 document, which covers all API groups. kubectl uses it for the validation that the
+ * server cannot do, such as validating a `List` in a file or a kind that is not served. Older kubectl
+ * versions also use it to check whether `dryRun` is supported.
  */
 import type { Json } from './schemas.ts';
 import { withSharedParameters } from './v2-parameters.ts';
@@ -12,7 +13,8 @@ export function pathsInV2(paths: Json): Record<string, PathItemV2> {
 
 /** Converts the v3 schema of the definition `id` to OpenAPI v2. */
 export function schemaInV2(id: string, schema: Json): Json {
-  // If the schema preserves unknown fields, omit its properties. Otherwise kubectl would report every undeclared field as unknown.
+  // If the schema preserves unknown fields, omit its properties. Otherwise kubectl would report every
+  // undeclared field as unknown.
   if (schema[PRESERVES] === true) return { type: 'object', [KIND]: schema[KIND] };
   return SCALARS[id] === undefined ? inV2(schema) : { ...schema, ...SCALARS[id], oneOf: undefined };
 }
@@ -27,13 +29,16 @@ const PRESERVES = 'x-kubernetes-preserve-unknown-fields';
 const KIND = 'x-kubernetes-group-version-kind';
 const V3_REF = '#/components/schemas/';
 
-/** OpenAPI v2 does not support these keywords, so they are dropped. If one wraps a `$ref`, as `allOf` does in v3, the `$ref` is kept. */
+/**
+ * OpenAPI v2 does not support these keywords, so they are dropped. If one wraps a `$ref`, as `allOf` does in
+ * v3, the `$ref` is kept.
+ */
 const COMBINED = new Set(['allOf', 'anyOf', 'oneOf']);
 const LEFT_OUT = new Set(['default', 'not']);
 
 /**
- * Converts an OpenAPI v3 schema to v2. In v2, a `$ref` has a different prefix, and can have a description beside it without being wrapped
- * in `allOf`.
+ * Converts an OpenAPI v3 schema to v2. In v2, a `$ref` has a different prefix, and can have a description
+ * beside it without being wrapped in `allOf`.
  */
 function inV2(schema: Json): Json {
   const entries = Object.entries(withoutOpenParts(schema)).flatMap(([key, inner]): [string, unknown][] => {
@@ -54,10 +59,11 @@ function inV2(schema: Json): Json {
 }
 
 /**
- * Removes `properties` and `items` from a schema that is nullable or preserves unknown fields, so that kubectl accepts any content there.
- * kubectl does not support nested schemas on such values.
+ * Removes `properties` and `items` from a schema that is nullable or preserves unknown fields, so that
+ * kubectl accepts any content there. kubectl does not support nested schemas on such values.
  *
- * `type` is removed too, unless it is a non-nullable scalar type. kubectl does not support an array type without `items`.
+ * `type` is removed too, unless it is a non-nullable scalar type. kubectl does not support an array type
+ * without `items`.
  */
 function withoutOpenParts(schema: Json): Json {
   if (schema['nullable'] !== true && schema[PRESERVES] !== true) return withoutNullableRequired(schema);

@@ -1,4 +1,7 @@
-/** Converts the OpenAPI v2 document of an aggregated API server that has no v3 document, because kubectl reads v3. */
+/**
+ * Converts the OpenAPI v2 document of an aggregated API server that has no v3 document, because kubectl reads
+ * v3.
+ */
 import { type RemoteDocument, withRefs } from './remote.ts';
 import type { Json } from './schemas.ts';
 import type { OperationV2, ParameterV2, PathItemV2 } from './v2-paths.ts';

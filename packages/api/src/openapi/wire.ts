@@ -1,5 +1,6 @@
 /**
- * Encodes the protobuf field types that OpenAPI documents need. The fields are collected in a tree, and then written with `ProtobufWriter`.
+ * Encodes the protobuf field types that OpenAPI documents need. The fields are collected in a tree, and then
+ * written with `ProtobufWriter`.
  */
 import { ProtobufWriter } from '../codec/protobuf-writer.ts';
 import { yaml } from '../codec/yaml.ts';
@@ -27,7 +28,10 @@ export function named(field: number, name: string, ...value: Fields[]): Fields {
   return message(field, text(1, name), message(2, value));
 }
 
-/** Encodes the `x-...` extensions of an object. Their values are YAML, in which a scalar may be written as in JSON. */
+/**
+ * Encodes the `x-...` extensions of an object. Their values are YAML, in which a scalar may be written as in
+ * JSON.
+ */
 export function extensions(field: number, object: object): Fields[] {
   return Object.entries(object)
     .filter(([key]) => key.startsWith('x-'))
@@ -57,7 +61,10 @@ export function messageStart(field: number, size: number): Buffer {
   return writer.bytes();
 }
 
-/** Writes the fields in reverse order, with each value before its tag, because the writer fills its buffer backwards. */
+/**
+ * Writes the fields in reverse order, with each value before its tag, because the writer fills its buffer
+ * backwards.
+ */
 function write(writer: ProtobufWriter, fields: Fields): void {
   if (!('field' in fields)) return fields.toReversed().forEach((each) => write(writer, each));
   const { field, value } = fields;

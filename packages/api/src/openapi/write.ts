@@ -1,9 +1,9 @@
 /**
- * Serializes OpenAPI documents in chunks, one per resource and one per definition. Each chunk is cached while its resource or definition is
- * served, so only changed chunks are re-encoded.
+ * Serializes OpenAPI documents in chunks, one per resource and one per definition. Each chunk is cached while
+ * its resource or definition is served, so only changed chunks are re-encoded.
  *
- * The serializer is a generator. It yields after encoding each new chunk, so that the process can serve other requests. If all chunks are
- * cached, it never yields.
+ * The serializer is a generator. It yields after encoding each new chunk, so that the process can serve other
+ * requests. If all chunks are cached, it never yields.
  */
 import type { Definition } from '../schema/index.ts';
 import type { ServedResource } from '../scheme.ts';
@@ -15,7 +15,10 @@ import { pathsInV2, schemaInV2 } from './v2.ts';
 import { SHARED_PARAMETERS } from './v2-parameters.ts';
 import { joinDocumentV2, pathPieces, schemaPiece } from './v2-protobuf.ts';
 
-/** An output format for OpenAPI documents. It defines how paths and schemas are encoded, and how they are joined into one document. */
+/**
+ * An output format for OpenAPI documents. It defines how paths and schemas are encoded, and how they are
+ * joined into one document.
+ */
 interface Form {
   readonly pathsOf: (paths: Json) => Buffer;
   readonly schemaOf: (id: string, schema: Json) => Buffer;
@@ -73,8 +76,9 @@ const kept: Readonly<Record<FormName, Kept>> = {
 };
 
 /**
- * Writes the OpenAPI document for the `served` resources, with all definitions that are reachable from `names`. If definitions change while
- * the generator is paused, the caller must start over, because a definition may have been removed.
+ * Writes the OpenAPI document for the `served` resources, with all definitions that are reachable from
+ * `names`. If definitions change while the generator is paused, the caller must start over, because a
+ * definition may have been removed.
  */
 export function* writeDocument(
   form: FormName,

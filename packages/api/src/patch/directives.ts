@@ -9,7 +9,10 @@ export const DELETE_FROM = '$deleteFromPrimitiveList/';
 /** A directive prefix, which is followed by a field name. */
 export const SET_ORDER = '$setElementOrder/';
 
-/** Removes nulls and directives from a value that is new in the object; returns undefined if the value itself is a directive. */
+/**
+ * Removes nulls and directives from a value that is new in the object; returns undefined if the value itself
+ * is a directive.
+ */
 export function withoutDirectives(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutDirectives).filter((item) => item !== undefined);
   if (!isObject(value)) return value;

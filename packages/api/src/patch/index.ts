@@ -37,11 +37,17 @@ export interface Patch {
   readonly value: unknown;
   /** The text of the body, for messages. */
   readonly text: string;
-  /** Messages about duplicate fields, and about unknown fields of JSON patch operations, such as `duplicate field "spec.replicas"`. */
+  /**
+   * Messages about duplicate fields, and about unknown fields of JSON patch operations, such as
+   * `duplicate field "spec.replicas"`.
+   */
   readonly duplicates: readonly string[];
 }
 
-/** Parses a PATCH body. Throws an ApiError with status 415 for an unsupported content type, or 400 for a malformed body. */
+/**
+ * Parses a PATCH body. Throws an ApiError with status 415 for an unsupported content type, or 400 for a
+ * malformed body.
+ */
 export function parsePatch(body: Uint8Array, contentType: string | undefined): Patch {
   const kind = KIND_OF_TYPE.get((contentType ?? '').split(';', 1)[0]?.trim().toLowerCase() ?? '');
   if (kind === undefined) throw errors.unsupportedMediaType(PATCH_TYPES);
@@ -72,7 +78,10 @@ function operationProblems(operations: unknown, duplicates: readonly string[]): 
   return [...unknown, ...duplicates].slice(0, STRICT_ERRORS_MAX).map((message) => `json patch ${message}`);
 }
 
-/** Parses the YAML body of a server-side apply request. Tries JSON first, because most clients send JSON and it is much faster to parse. */
+/**
+ * Parses the YAML body of a server-side apply request. Tries JSON first, because most clients send JSON and
+ * it is much faster to parse.
+ */
 function parseApplied(text: string): Parsed {
   try {
     const parsed = text.trimStart().startsWith('{') ? parseJson(text) : undefined;
@@ -85,9 +94,9 @@ function parseApplied(text: string): Parsed {
 }
 
 /**
- * Applies a `json`, `merge` or `strategic` patch, and returns a new object in canonical form along with its unknown fields. Throws an
- * ApiError with status 400 if the patch is malformed, 413 if it is too large, or 422 if it cannot be applied or produces a value of the
- * wrong type.
+ * Applies a `json`, `merge` or `strategic` patch, and returns a new object in canonical form along with its
+ * unknown fields. Throws an ApiError with status 400 if the patch is malformed, 413 if it is too large, or
+ * 422 if it cannot be applied or produces a value of the wrong type.
  */
 export function applyPatch(resource: ServedResource, object: object, patch: Patch): Decoded {
   const patched = patchedValue(resource, object, patch);
@@ -107,8 +116,8 @@ export function applyPatch(resource: ServedResource, object: object, patch: Patc
 }
 
 /**
- * Returns the parts of the object that a patch sets, with `withOddLiterals`. Upstream keeps the text of numbers
- * only in JSON patches and merge patches.
+ * Returns the parts of the object that a patch sets, with `withOddLiterals`. Upstream keeps the text of
+ * numbers only in JSON patches and merge patches.
  */
 function oddParts({ kind, text }: Patch): unknown[] {
   if (kind === 'merge') return [withOddLiterals(text)];
@@ -128,8 +137,8 @@ function refuseOtherKind(resource: ServedResource, patched: unknown, text: strin
   if (typeof kind === 'string' && kind !== '' && kind !== resource.kind)
     throw invalidPatch(text, `converting (${kind}) to (${resource.kind}): unknown conversion`);
   if (typeof apiVersion !== 'string' || apiVersion === '' || apiVersion === resource.apiVersion) return;
-  // Accept the patched apiVersion if the kind exists in that version. For a custom resource, accept any version of its group, because its
-  // versions are not known here.
+  // Accept the patched apiVersion if the kind exists in that version. For a custom resource, accept any
+  // version of its group, because its versions are not known here.
   const isKnown =
     parseGroupVersion(apiVersion).group === resource.group &&
     (rulesOf(resource).isCustom === true || kindFor(apiVersion, resource.kind) !== undefined);
@@ -140,7 +149,8 @@ function refuseOtherKind(resource: ServedResource, patched: unknown, text: strin
 function patchedValue(resource: ServedResource, object: object, { kind, value }: Patch): unknown {
   // Go clients send null for a patch without changes.
   if (kind === 'json') {
-    // A JSON patch may also refer to fields that only Go serializes, as in `/spec/containers/0/resources/limits`.
+    // A JSON patch may also refer to fields that only Go serializes, as in
+    // `/spec/containers/0/resources/limits`.
     const withZeros = () => asSerialized({ type: 'object', ref: resource.schema }, object) as object;
     return attempt(() => jsonPatch(object, value ?? [])) ?? jsonPatch(withZeros(), value ?? []);
   }

@@ -6,7 +6,9 @@ import { isObject } from '../schema/index.ts';
 import { unprocessablePatch } from './patch-error.ts';
 
 const OPERATIONS_MAX = 10_000;
-/** Each `copy` operation can double the size of a document, so the copied bytes are limited, as in upstream. */
+/**
+ * Each `copy` operation can double the size of a document, so the copied bytes are limited, as in upstream.
+ */
 const COPIED_BYTES_MAX = 3 * 1024 * 1024;
 
 /** The lazily loaded `rfc6902` module. Sharing it across the process is safe, because it is only a cache. */
@@ -18,8 +20,8 @@ function rfc6902(): typeof Rfc6902 {
 }
 
 /**
- * Applies an RFC 6902 patch to a copy of the object. Throws an ApiError with status 400 if the patch is malformed, 413 if it has too many
- * operations, or 422 if it cannot be applied.
+ * Applies an RFC 6902 patch to a copy of the object. Throws an ApiError with status 400 if the patch is
+ * malformed, 413 if it has too many operations, or 422 if it cannot be applied.
  */
 export function jsonPatch<T>(object: T, operations: unknown): T {
   if (!Array.isArray(operations) || !operations.every(isObject))
@@ -48,8 +50,8 @@ export function jsonPatch<T>(object: T, operations: unknown): T {
 }
 
 /**
- * Defaults an operation's missing `value` to null, as upstream does, because Go clients omit empty values. Copying a missing property also
- * yields null.
+ * Defaults an operation's missing `value` to null, as upstream does, because Go clients omit empty values.
+ * Copying a missing property also yields null.
  */
 function withValue(root: unknown, operation: Rfc6902.Operation): Rfc6902.Operation {
   const { op, path } = operation;
@@ -59,15 +61,19 @@ function withValue(root: unknown, operation: Rfc6902.Operation): Rfc6902.Operati
 }
 
 /**
- * Returns false only if the path's parent object exists but lacks the final property. A `replace` operation then creates the property. RFC
- * 6902 forbids this, but Kubernetes allows it, and clients rely on it to set annotations.
+ * Returns false only if the path's parent object exists but lacks the final property. A `replace` operation
+ * then creates the property. RFC 6902 forbids this, but Kubernetes allows it, and clients rely on it to set
+ * annotations.
  */
 function hasMember(root: unknown, path: string): boolean {
   const { parent, value } = rfc6902().Pointer.fromJSON(path).evaluate(root);
   return value !== undefined || typeof parent !== 'object' || parent === null || Array.isArray(parent);
 }
 
-/** Runs a `test` operation with a plain deep-equality check. The library's version computes a diff of lists, which takes quadratic time. */
+/**
+ * Runs a `test` operation with a plain deep-equality check. The library's version computes a diff of lists,
+ * which takes quadratic time.
+ */
 function testOne(root: unknown, { path, value }: Rfc6902.TestOperation): void {
   const actual: unknown = rfc6902().Pointer.fromJSON(path).get(root);
   // Kubernetes treats a missing JSON property the same as a null one.
@@ -83,8 +89,8 @@ export function isFailedTest(cause: unknown): boolean {
 }
 
 /**
- * Applies one operation. `document` wraps the object in a `root` property, so that an operation with an empty path can replace the whole
- * object.
+ * Applies one operation. `document` wraps the object in a `root` property, so that an operation with an empty
+ * path can replace the whole object.
  */
 function applyOne(document: object, operation: Rfc6902.Operation): void {
   const rooted = { ...operation, path: `/root${operation.path}` };
@@ -113,7 +119,10 @@ function isOperation(value: unknown): value is Rfc6902.Operation {
   return op === 'move' || op === 'copy' ? isPointer(from) : true;
 }
 
-/** API-1: returns whether the value is a JSON pointer without a `__proto__` segment, so that a patch cannot reach a prototype. */
+/**
+ * API-1: returns whether the value is a JSON pointer without a `__proto__` segment, so that a patch cannot
+ * reach a prototype.
+ */
 function isPointer(value: unknown): value is string {
   if (typeof value !== 'string' || (value !== '' && !value.startsWith('/'))) return false;
   return !value.split('/').includes('__proto__');

@@ -1,6 +1,9 @@
 import { copyJson, isObject } from '../schema/values.ts';
 
-/** Applies an RFC 7386 patch to a copy of the object: objects are merged, null removes a field, everything else replaces the value. */
+/**
+ * Applies an RFC 7386 patch to a copy of the object: objects are merged, null removes a field, everything
+ * else replaces the value.
+ */
 export function mergePatch<T>(object: T, patch: unknown): T {
   return merge(object, patch) as T;
 }

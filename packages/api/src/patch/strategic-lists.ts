@@ -11,7 +11,10 @@ export interface Element {
   merge(original: Fields, patch: Fields): Fields;
 }
 
-/** Merges a patch into a list. Elements keep their original order, except where the patch specifies a different one. */
+/**
+ * Merges a patch into a list. Elements keep their original order, except where the patch specifies a
+ * different one.
+ */
 export function mergeList(
   original: readonly unknown[],
   patch: readonly unknown[],
@@ -70,8 +73,9 @@ function applyElementDirectives(
 }
 
 /**
- * Sorts a merged list. Elements that are listed in `order` are sorted by `order`, and the unlisted ones by `serverOrder`. The two groups
- * are then interleaved: an unlisted element is placed before the first listed element that follows it in `serverOrder`.
+ * Sorts a merged list. Elements that are listed in `order` are sorted by `order`, and the unlisted ones by
+ * `serverOrder`. The two groups are then interleaved: an unlisted element is placed before the first listed
+ * element that follows it in `serverOrder`.
  */
 export function orderBy(
   merged: readonly unknown[],
@@ -99,8 +103,8 @@ export function orderBy(
 }
 
 /**
- * Returns the order of the stored list after the patch's deletions, for use with `$setElementOrder`. Elements that the patch adds are
- * appended, up to the list's original length.
+ * Returns the order of the stored list after the patch's deletions, for use with `$setElementOrder`. Elements
+ * that the patch adds are appended, up to the list's original length.
  */
 export function orderAfterDeletions(
   original: readonly unknown[],
@@ -118,7 +122,8 @@ export function orderAfterDeletions(
 }
 
 /**
- * Whether `order` (from `$setElementOrder`) lists all elements of the patch in the same relative order. An empty `order` is always valid.
+ * Whether `order` (from `$setElementOrder`) lists all elements of the patch in the same relative order. An
+ * empty `order` is always valid.
  */
 export function isInOrder(
   patch: readonly unknown[],

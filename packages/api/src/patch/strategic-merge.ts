@@ -6,7 +6,8 @@
  *   $setElementOrder/<field>           the order of a merged list
  *   $retainKeys                        the only fields an object may keep (a union's members)
  *
- * The schema table determines which lists are merged, and by which key. Upstream: `k8s.io/apimachinery/pkg/util/strategicpatch`.
+ * The schema table determines which lists are merged, and by which key. Upstream:
+ * `k8s.io/apimachinery/pkg/util/strategicpatch`.
  */
 import { errors } from '../errors.ts';
 import { copyJson, type Definition, definitionOf, type Field, isObject } from '../schema/index.ts';
@@ -21,13 +22,18 @@ import {
 import { unmergeablePatch } from './patch-error.ts';
 import { type Element, isInOrder, mergeList, orderAfterDeletions, orderBy } from './strategic-lists.ts';
 
-/** Applies a strategic merge patch. The result may share structure with the original object. Throws an ApiError with status 400 or 422. */
+/**
+ * Applies a strategic merge patch. The result may share structure with the original object. Throws an
+ * ApiError with status 400 or 422.
+ */
 export function strategicMergePatch<T extends object>(definitionName: string, object: T, patch: unknown): T {
   if (!isObject(patch)) throw errors.badRequest('Invalid JSON document');
   return mergeObject(definitionOf(definitionName), object as Fields, copyJson(patch)) as T;
 }
 
-/** Returns `original` with `patch` applied. This may modify `patch`. Without a definition, lists are replaced. */
+/**
+ * Returns `original` with `patch` applied. This may modify `patch`. Without a definition, lists are replaced.
+ */
 function mergeObject(definition: Definition | undefined, original: Fields, patch: Fields): Fields {
   const directive = patch[PATCH_DIRECTIVE];
   if (directive !== undefined) {
@@ -70,7 +76,10 @@ function elementsOf(field: Field | undefined): Element {
   return { mergeKey: field?.mergeKey, merge: (original, patch) => mergeObject(definition, original, patch) };
 }
 
-/** Applies `$retainKeys`: a patch that switches a union to another member lists the fields to keep, and all others are removed. */
+/**
+ * Applies `$retainKeys`: a patch that switches a union to another member lists the fields to keep, and all
+ * others are removed.
+ */
 function retainKeys(result: Map<string, unknown>, patch: Fields): void {
   const keys = patch[RETAIN_KEYS];
   if (keys === undefined) return;
@@ -84,7 +93,10 @@ function retainKeys(result: Map<string, unknown>, patch: Fields): void {
   for (const key of result.keys()) if (!isListed(key)) result.delete(key);
 }
 
-/** Merges each list that has a `$setElementOrder` directive, and removes the list and the directive from the patch. */
+/**
+ * Merges each list that has a `$setElementOrder` directive, and removes the list and the directive from the
+ * patch.
+ */
 function mergeOrderedLists(
   definition: Definition | undefined,
   result: Map<string, unknown>,

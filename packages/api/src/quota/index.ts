@@ -1,6 +1,6 @@
 /**
- * How objects count against a ResourceQuota. Used by the API server when objects are created, and by the controller that recalculates the
- * usage (upstream: `pkg/quota/v1/evaluator`).
+ * How objects count against a ResourceQuota. Used by the API server when objects are created, and by the
+ * controller that recalculates the usage (upstream: `pkg/quota/v1/evaluator`).
  */
 import { type NamedResource, qualifiedResource } from '../errors.ts';
 import type { ResourceQuota, ScopedResourceSelectorRequirement } from '../generated/types.ts';
@@ -20,7 +20,10 @@ export function isCounted(resource: NamedResource): boolean {
   return quotaOf(resource).isCounted ?? true;
 }
 
-/** Returns whether an update to this resource or subresource can increase quota usage. If not, the object is only charged on creation. */
+/**
+ * Returns whether an update to this resource or subresource can increase quota usage. If not, the object is
+ * only charged on creation.
+ */
 export function countsUpdates(resource: NamedResource, subresource: string): boolean {
   return quotaOf(resource).growsThrough === subresource;
 }
@@ -64,7 +67,10 @@ function scopesOf({ spec }: DeepReadonly<ResourceQuota>): DeepReadonly<ScopedRes
   ];
 }
 
-/** Returns an error message if the quota requires a resource request or limit that the object does not specify. */
+/**
+ * Returns an error message if the quota requires a resource request or limit that the object does not
+ * specify.
+ */
 export function quotaDemand(
   resource: NamedResource,
   object: Seen,

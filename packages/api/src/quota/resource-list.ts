@@ -25,7 +25,9 @@ export function maxOfLists(a: ResourceList | undefined, b: ResourceList | undefi
   return highest;
 }
 
-/** Returns the increase from `before` to `now` for each resource. Resources that did not increase are omitted. */
+/**
+ * Returns the increase from `before` to `now` for each resource. Resources that did not increase are omitted.
+ */
 export function growth(now: ResourceList, before: ResourceList): MutableResourceList {
   const more: MutableResourceList = {};
   for (const [name, quantity] of Object.entries(now)) {

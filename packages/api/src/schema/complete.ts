@@ -1,10 +1,11 @@
 /**
- * Gives an empty value to each missing field that the TypeScript types require, like the zero values of a Go struct.
- * Code that reads objects then need not check for them. Whether an empty value is allowed is decided by validation (`spec.containers:
- * Required value`).
+ * Gives an empty value to each missing field that the TypeScript types require, like the zero values of a Go
+ * struct. Code that reads objects then need not check for them. Whether an empty value is allowed is decided
+ * by validation (`spec.containers: Required value`).
  *
  * Invariant
- *   API-5  a decoded object has its metadata, its spec, and every required field that is not a pointer upstream
+ *   API-5  a decoded object has its metadata, its spec, and every required field that is not a pointer
+ *          upstream
  */
 import { oncePer } from '@kubelab/component-base';
 import { type Definition, definitionOf, type Field } from './table.ts';
@@ -13,7 +14,8 @@ import { isObject } from './values.ts';
 /** Recursively fills in missing required fields, modifying the object in place. */
 export function complete(definitionName: string, object: Record<string, unknown>): void {
   const definition = definitionOf(definitionName);
-  // Custom resources are skipped: they only have the fields that the client set and the defaults of their schema.
+  // Custom resources are skipped: they only have the fields that the client set and the defaults of their
+  // schema.
   if (definition.conform !== undefined) return;
   for (const [name, field] of requiredOf(definition))
     if (object[name] === undefined) fill(object, name, field);

@@ -1,7 +1,7 @@
 /**
- * Converts a parsed body to the canonical form of its definition: unknown fields are removed and reported, values of the wrong type are
- * rejected, nulls and zero values that mean "unset" are removed, and quantities and times become canonical. The result shares no objects
- * with the input.
+ * Converts a parsed body to the canonical form of its definition: unknown fields are removed and reported,
+ * values of the wrong type are rejected, nulls and zero values that mean "unset" are removed, and quantities
+ * and times become canonical. The result shares no objects with the input.
  *
  * Invariants
  *   API-1  a key `__proto__` never gets past decoding
@@ -18,9 +18,9 @@ import { isObject } from './values.ts';
 export const STRICT_ERRORS_MAX = 100;
 
 /**
- * Decodes a value according to the named definition. Throws DecodeError if a field has the wrong type. With `keepsZeros`, zero values such
- * as `false` and `[]` are preserved, although Go would omit them. With `keepsNulls`, a custom resource keeps the nulls
- * that its schema does not allow.
+ * Decodes a value according to the named definition. Throws DecodeError if a field has the wrong type. With
+ * `keepsZeros`, zero values such as `false` and `[]` are preserved, although Go would omit them. With
+ * `keepsNulls`, a custom resource keeps the nulls that its schema does not allow.
  */
 export function conform(
   definitionName: string,
@@ -41,8 +41,8 @@ export function conform(
 }
 
 /**
- * Throws DecodeError if an integer field is written as `1.0` or `1e3`, which Go's JSON decoder rejects. `value` is
- * all or a part of an object, from `withOddLiterals`.
+ * Throws DecodeError if an integer field is written as `1.0` or `1e3`, which Go's JSON decoder rejects.
+ * `value` is all or a part of an object, from `withOddLiterals`.
  */
 export function checkIntegerLiterals(definitionName: string, value: unknown): void {
   const check = (field: Field | undefined, item: unknown, parent: Definition, path: Walk['path']): void => {
@@ -126,7 +126,10 @@ function conformField(field: Field, value: unknown, parent: Definition, walk: Wa
   }
 }
 
-/** Converts an element of a list or map. A null becomes the zero value, as in Go, because an element cannot be left out. */
+/**
+ * Converts an element of a list or map. A null becomes the zero value, as in Go, because an element cannot be
+ * left out.
+ */
 function conformElement(
   field: Field,
   value: unknown,
@@ -149,15 +152,18 @@ function emptyOf(field: Field): unknown {
 }
 
 /**
- * An empty `metadata.managedFields` is kept, because it asks the server to clear the field managers. A schema's
- * empty `dependencies` is kept for validation to reject.
+ * An empty `metadata.managedFields` is kept, because it asks the server to clear the field managers. A
+ * schema's empty `dependencies` is kept for validation to reject.
  */
 function isKeptEmpty({ name }: Definition, { path }: Walk): boolean {
   if (name === 'JSONSchemaProps') return path.at(-1) === 'dependencies';
   return path.length === 2 && path[1] === 'managedFields';
 }
 
-/** Whether the value means the same as an unset field. An empty object does not, because `emptyDir: {}` has a meaning. */
+/**
+ * Whether the value means the same as an unset field. An empty object does not, because `emptyDir: {}` has a
+ * meaning.
+ */
 export function isOmitted(field: Field, value: unknown): boolean {
   if (field.zeroIsValue || field.type === 'object-or-any' || field.type === 'json') return false;
   if (field.type === 'array') return (value as unknown[]).length === 0;

@@ -1,4 +1,7 @@
-/** Thrown when a request body cannot be decoded. The message matches upstream's, and is included in the 400 response. */
+/**
+ * Thrown when a request body cannot be decoded. The message matches upstream's, and is included in the 400
+ * response.
+ */
 export class DecodeError extends Error {
   override readonly name = 'DecodeError';
 }

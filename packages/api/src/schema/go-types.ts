@@ -1,6 +1,9 @@
 import { type Definition, definitionOf, type Field } from './table.ts';
 
-/** Derives the Go type names that upstream's decode errors contain. Named string types are missing, because OpenAPI does not have them. */
+/**
+ * Derives the Go type names that upstream's decode errors contain. Named string types are missing, because
+ * OpenAPI does not have them.
+ */
 const GO_SCALARS: Readonly<Record<string, string>> = {
   any: 'runtime.RawExtension',
   boolean: 'bool',

@@ -4,7 +4,10 @@ import type { ScalarType } from './table.ts';
 
 const INT32_MAX = 2 ** 31 - 1;
 const INT32_MIN = -(2 ** 31);
-/** The largest magnitude of an int64. It is inclusive, because earlier versions stored the largest int64 rounded up to this value. */
+/**
+ * The largest magnitude of an int64. It is inclusive, because earlier versions stored the largest int64
+ * rounded up to this value.
+ */
 const INT64_ABS_MAX = 2 ** 63;
 
 /** Returned for a value of the wrong JSON type. The caller builds the error, because it knows the field. */
@@ -12,7 +15,10 @@ export const WRONG_TYPE: unique symbol = Symbol('wrong type');
 
 type Convert = (value: unknown) => unknown;
 
-/** For each scalar type: returns the value in its stored form, or WRONG_TYPE. Throws DecodeError for invalid content of the right type. */
+/**
+ * For each scalar type: returns the value in its stored form, or WRONG_TYPE. Throws DecodeError for invalid
+ * content of the right type.
+ */
 const CONVERT: Readonly<Record<ScalarType, Convert>> = {
   any: withoutPrototypeKeys,
   json: withoutPrototypeKeys,
@@ -78,8 +84,8 @@ const CANONICAL_TIME =
 const ZERO_TIME = '0001-01-01T00:00:00';
 
 /**
- * Converts an RFC 3339 time to UTC, with this number of decimals. As in Go, a time with microseconds must have
- * exactly six, and any other time may have decimals, which are cut off.
+ * Converts an RFC 3339 time to UTC, with this number of decimals. As in Go, a time with microseconds must
+ * have exactly six, and any other time may have decimals, which are cut off.
  */
 function rfc3339(text: string, digits: number): string | undefined {
   if (digits === 0 && CANONICAL_TIME.test(text)) return text;
@@ -95,13 +101,19 @@ function rfc3339(text: string, digits: number): string | undefined {
   return digits === 0 ? `${wholeSeconds}Z` : `${wholeSeconds}.${fraction}Z`;
 }
 
-/** Reports whether a time such as `2020-01-31T23:59:59` exists. `Date.parse` would move February 30 into March. */
+/**
+ * Reports whether a time such as `2020-01-31T23:59:59` exists. `Date.parse` would move February 30 into
+ * March.
+ */
 export function isCalendarTime(text: string): boolean {
   const instant = Date.parse(`${text}Z`);
   return !Number.isNaN(instant) && new Date(instant).toISOString().slice(0, 19) === text;
 }
 
-/** API-1: copies free-form JSON without its `__proto__` keys, which a later merge could treat as the prototype. */
+/**
+ * API-1: copies free-form JSON without its `__proto__` keys, which a later merge could treat as the
+ * prototype.
+ */
 function withoutPrototypeKeys(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(withoutPrototypeKeys);
   if (typeof value !== 'object' || value === null) return value;

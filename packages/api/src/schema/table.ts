@@ -1,6 +1,7 @@
 /**
- * The schema table with the fields of every definition in the API. Decoding, pruning, strategic merge, server-side apply and OpenAPI are
- * all based on it. Definitions are identified by their short TypeScript names (`Pod`, `DiscoveryV1EndpointPort`).
+ * The schema table with the fields of every definition in the API. Decoding, pruning, strategic merge,
+ * server-side apply and OpenAPI are all based on it. Definitions are identified by their short TypeScript
+ * names (`Pod`, `DiscoveryV1EndpointPort`).
  */
 import { must } from '@kubelab/component-base';
 import rows from '../generated/schema.json' with { type: 'json' };
@@ -25,8 +26,8 @@ export type ScalarType =
 
 export interface Field {
   /**
-   * `object-or-any` accepts either an object of the definition `ref` or a simpler value, such as the boolean in
-   * `additionalProperties: false`.
+   * `object-or-any` accepts either an object of the definition `ref` or a simpler value, such as the boolean
+   * in `additionalProperties: false`.
    */
   readonly type: ScalarType | 'object' | 'object-or-any' | 'array' | 'map';
   /** For `object` and `object-or-any`: the definition's name. */
@@ -47,7 +48,10 @@ export interface Field {
   readonly patchStrategies: readonly string[];
 }
 
-/** The schema type of a value within an object: either a field, or the root object, which only has a definition name. */
+/**
+ * The schema type of a value within an object: either a field, or the root object, which only has a
+ * definition name.
+ */
 export type Place = Field | { readonly type: 'object'; readonly ref: string };
 
 export interface Definition {
@@ -56,9 +60,14 @@ export interface Definition {
   readonly id: string;
   readonly fields: ReadonlyMap<string, Field>;
   readonly required: ReadonlySet<string>;
-  /** For built-in types: the fields that Go serializes even when they are not set, each with the value that it then writes. */
+  /**
+   * For built-in types: the fields that Go serializes even when they are not set, each with the value that it
+   * then writes.
+   */
   readonly zeros?: ReadonlyMap<string, unknown>;
-  /** For built-in types: the defaults that upstream declares in the type itself, such as a port's protocol. */
+  /**
+   * For built-in types: the defaults that upstream declares in the type itself, such as a port's protocol.
+   */
   readonly defaults?: Readonly<Record<string, unknown>> | undefined;
   /** For built-in types: the feature gates that each field needs. */
   readonly gates?: Readonly<Record<string, readonly string[]>> | undefined;
@@ -78,7 +87,10 @@ export interface Definition {
 
 export interface Conformed {
   readonly object: Record<string, unknown>;
-  /** One message per unknown field, such as `unknown field "spec.foo"`, in the order found. Limited to STRICT_ERRORS_MAX entries. */
+  /**
+   * One message per unknown field, such as `unknown field "spec.foo"`, in the order found. Limited to
+   * STRICT_ERRORS_MAX entries.
+   */
   readonly unknown: string[];
 }
 
@@ -105,7 +117,8 @@ interface DefinitionRow {
   readonly mapType?: string;
 }
 
-// The cast replaces the type that TypeScript infers for the JSON, which would have a property for each of the 500 definitions.
+// The cast replaces the type that TypeScript infers for the JSON, which would have a property for each of the
+// 500 definitions.
 const table = new Map(Object.entries(rows as unknown as Record<string, DefinitionRow>));
 const built = new Map<string, Definition>();
 const scalars = new Map<string, Field>();
@@ -113,7 +126,10 @@ const scalars = new Map<string, Field>();
 /** Definitions of custom resources, which may be added and removed. Each is created on first use. */
 const custom = new Map<string, () => Definition>();
 
-/** Registers a custom resource's definition. Names must never be reused, because other code may still reference the earlier definition. */
+/**
+ * Registers a custom resource's definition. Names must never be reused, because other code may still
+ * reference the earlier definition.
+ */
 export function addDefinition(name: string, make: () => Definition): void {
   custom.set(name, make);
 }

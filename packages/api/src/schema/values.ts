@@ -3,7 +3,10 @@ export function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** Returns a deep copy of a JSON value. This is several times faster than `structuredClone`, and does not copy strings. */
+/**
+ * Returns a deep copy of a JSON value. This is several times faster than `structuredClone`, and does not copy
+ * strings.
+ */
 export function copyJson<T>(value: T): T {
   if (Array.isArray(value)) return value.map(copyJson) as T;
   if (!isObject(value)) return value;
@@ -13,7 +16,10 @@ export function copyJson<T>(value: T): T {
   return copy as T;
 }
 
-/** Whether two JSON values are exactly equal. Unlike in `semanticEqual`, a null or an empty list differs from a missing field. */
+/**
+ * Whether two JSON values are exactly equal. Unlike in `semanticEqual`, a null or an empty list differs from
+ * a missing field.
+ */
 export function isSameJson(a: unknown, b: unknown): boolean {
   if (a === b) return true;
   if (Array.isArray(a))

@@ -1,6 +1,7 @@
 /**
- * Upstream works on Go structs, and kubelab on JSON. The two differ in their zero values: a struct has some fields even when nobody set
- * them, such as a container's `resources: {}`, and lacks others that are set to an empty value.
+ * Upstream works on Go structs, and kubelab on JSON. The two differ in their zero values: a struct has some
+ * fields even when nobody set them, such as a container's `resources: {}`, and lacks others that are set to
+ * an empty value.
  */
 import { must } from '@kubelab/component-base';
 import { isOmitted } from './conform.ts';
@@ -12,7 +13,10 @@ export function isSet(field: Field, value: unknown): boolean {
   return value !== undefined && value !== null && !isOmitted(field, value);
 }
 
-/** Returns the value with exactly the fields that Go would serialize. A custom resource stays as it is, because it is JSON upstream too. */
+/**
+ * Returns the value with exactly the fields that Go would serialize. A custom resource stays as it is,
+ * because it is JSON upstream too.
+ */
 export function asSerialized(place: Place, value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   const items = 'items' in place ? place.items : undefined;
@@ -39,8 +43,9 @@ export function isZero(place: Place, value: unknown, zero: unknown): boolean {
 }
 
 /**
- * Changes an updated object in place to represent zero values as the stored one does. A Go client that reads and writes back an object adds
- * fields such as `resources: {}`. That must not count as a change, which would increment the generation or start a rollout.
+ * Changes an updated object in place to represent zero values as the stored one does. A Go client that reads
+ * and writes back an object adds fields such as `resources: {}`. That must not count as a change, which would
+ * increment the generation or start a rollout.
  */
 export function keepStoredZeros(definitionName: string, object: unknown, stored: unknown): void {
   const { fields, zeros } = definitionOf(definitionName);

@@ -11,7 +11,8 @@ export function fieldNamesOf(
 ): ReadonlySet<string> {
   const names = new Set(Object.keys(clientRulesOf(rt).fields ?? {}));
   names.add('metadata.name');
-  // Upstream also accepts metadata.namespace for cluster-scoped kinds, where it only matches the empty string.
+  // Upstream also accepts metadata.namespace for cluster-scoped kinds, where it only matches the empty
+  // string.
   names.add('metadata.namespace');
   return names;
 }

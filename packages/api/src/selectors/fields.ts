@@ -1,6 +1,7 @@
 /**
- * Field selectors: `status.phase!=Running,spec.nodeName=node-1`. Each resource only supports some fields. The syntax is that of
- * `k8s.io/apimachinery/pkg/fields`: parts are separated by commas, and `\` escapes `,`, `=` and `\`.
+ * Field selectors: `status.phase!=Running,spec.nodeName=node-1`. Each resource only supports some fields. The
+ * syntax is that of `k8s.io/apimachinery/pkg/fields`: parts are separated by commas, and `\` escapes `,`, `=`
+ * and `\`.
  */
 import { errors } from '../errors.ts';
 
@@ -29,7 +30,10 @@ export class FieldMatcher {
     });
   }
 
-  /** Returns the value that the selector requires the field to equal, if any. With it, a store can use an index or read a single key. */
+  /**
+   * Returns the value that the selector requires the field to equal, if any. With it, a store can use an
+   * index or read a single key.
+   */
   exact(field: string): string | undefined {
     return this.requirements.find((r) => r.field === field && r.operator === '=')?.value;
   }
@@ -70,11 +74,15 @@ function unescape(raw: string): string {
   });
 }
 
-/** Throws if the selector uses a field that the resource does not support. `published` holds the supported field names. */
+/**
+ * Throws if the selector uses a field that the resource does not support. `published` holds the supported
+ * field names.
+ */
 export function checkFieldsSupported(matcher: FieldMatcher, published: ReadonlySet<string>): void {
   const unknown = matcher.requirements.find(({ field }) => !published.has(field))?.field;
   if (unknown === undefined) return;
-  // As in upstream, if the kind only supports `metadata.name` and `metadata.namespace`, the message lists those two fields.
+  // As in upstream, if the kind only supports `metadata.name` and `metadata.namespace`, the message lists
+  // those two fields.
   const names = [...published].sort().map((name) => JSON.stringify(name));
   throw errors.badRequest(
     names.length === 2

@@ -1,6 +1,7 @@
 /**
- * Label selectors, both as text (`app=web,tier in (a, b),!old`) and as objects (`matchLabels`, `matchExpressions`), with one matcher for
- * both. Syntax and messages follow `k8s.io/apimachinery/pkg/labels`.
+ * Label selectors, both as text (`app=web,tier in (a, b),!old`) and as objects (`matchLabels`,
+ * `matchExpressions`), with one matcher for both. Syntax and messages follow
+ * `k8s.io/apimachinery/pkg/labels`.
  */
 import { errors } from '../errors.ts';
 import type { LabelSelectorRequirement } from '../generated/types.ts';
@@ -121,8 +122,8 @@ export function hasKnownOperators(expressions: readonly { readonly operator: str
 }
 
 /**
- * Builds a matcher from a LabelSelector object, like upstream's `LabelSelectorAsSelector`. An undefined selector matches nothing, and an
- * empty one matches everything.
+ * Builds a matcher from a LabelSelector object, like upstream's `LabelSelectorAsSelector`. An undefined
+ * selector matches nothing, and an empty one matches everything.
  */
 export function labelSelectorMatcher(selector: LabelSelectorLike | undefined | null): LabelMatcher {
   if (selector === undefined || selector === null) return nothing;
@@ -142,7 +143,10 @@ export function labelSetMatcher(set: Labels | undefined): LabelMatcher {
   return labelSelectorMatcher({ matchLabels: set ?? {} });
 }
 
-/** Formats a LabelSelector for table output, like `metav1.FormatLabelSelector`. Also handles stored selectors that are invalid. */
+/**
+ * Formats a LabelSelector for table output, like `metav1.FormatLabelSelector`. Also handles stored selectors
+ * that are invalid.
+ */
 export function formatLabelSelector(selector: LabelSelectorLike | undefined | null): string {
   if (!hasKnownOperators(selector?.matchExpressions ?? [])) return '<error>';
   const text = labelSelectorMatcher(selector).toString();

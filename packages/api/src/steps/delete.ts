@@ -1,6 +1,6 @@
 /**
- * Decides what a DELETE does: the object is removed at once, or it is marked for deletion and kept until its grace period is over and
- * its finalizers are gone.
+ * Decides what a DELETE does: the object is removed at once, or it is marked for deletion and kept until its
+ * grace period is over and its finalizers are gone.
  * Invariants
  *   DEL-1  a second delete never extends the grace period
  *   DEL-2  an object with finalizers is never removed
@@ -23,8 +23,8 @@ export { type DeletionOptions, FOREGROUND_FINALIZER, ORPHAN_FINALIZER };
 
 export type DeletionPlan =
   /**
-   * Remove the object. If the `object` field is set, write that version before the removal. Watchers then see a pod's deletionTimestamp
-   * even if there is no grace period.
+   * Remove the object. If the `object` field is set, write that version before the removal. Watchers then see
+   * a pod's deletionTimestamp even if there is no grace period.
    */
   | { readonly action: 'remove'; readonly object?: KubeObject }
   /** Store `object`, which has a deletionTimestamp, instead of removing it now. The removal happens later. */
@@ -37,8 +37,8 @@ type DeletedResource = NamedResource & WithRules;
 const deletionOf = (rt: DeletedResource): DeletionRules => rulesOf(rt).deletion ?? {};
 
 /**
- * Decides whether a delete request removes the object, marks it for deletion, or does nothing. Does not modify `object`. Throws an ApiError
- * with status 422 for contradictory options.
+ * Decides whether a delete request removes the object, marks it for deletion, or does nothing. Does not
+ * modify `object`. Throws an ApiError with status 422 for contradictory options.
  */
 export function planDeletion(
   rt: DeletedResource & NamedKind,
@@ -63,7 +63,8 @@ export function planDeletion(
       : isGraceful
         ? shortened(object, options, nowMs)
         : withDeadline(object, Math.min(Date.parse(deletionTimestamp), nowMs), 0);
-  // The request does not shorten the current grace period, so ignore it, including any new propagation policy.
+  // The request does not shorten the current grace period, so ignore it, including any new propagation
+  // policy.
   if (marked === undefined) return { action: 'none' };
   const after = withFinalizers(marked, finalizers);
   if (isReadyToRemove(rt, after)) return { action: 'remove', object: after };
@@ -72,7 +73,10 @@ export function planDeletion(
     : { action: 'mark', object: after };
 }
 
-/** Whether an object that is being deleted can be removed after an update: its last finalizer is gone and its grace period is over. */
+/**
+ * Whether an object that is being deleted can be removed after an update: its last finalizer is gone and its
+ * grace period is over.
+ */
 export function isReadyToRemove(rt: DeletedResource, object: KubeObject): boolean {
   const { deletionTimestamp, finalizers } = object.metadata;
   if (deletionTimestamp === undefined || (finalizers ?? []).length > 0) return false;
@@ -97,7 +101,9 @@ function freshlyMarked(
   return marked;
 }
 
-/** DEL-1: returns the object with a shorter grace period, or undefined if the request would not shorten it. */
+/**
+ * DEL-1: returns the object with a shorter grace period, or undefined if the request would not shorten it.
+ */
 function shortened(object: KubeObject, options: DeletionOptions, nowMs: number): KubeObject | undefined {
   const { deletionTimestamp = '', deletionGracePeriodSeconds: current = 0 } = object.metadata;
   const asked = options.gracePeriodSeconds;
@@ -105,8 +111,8 @@ function shortened(object: KubeObject, options: DeletionOptions, nowMs: number):
   const seconds = asked < 0 ? 1 : asked;
   if (seconds >= current) return undefined;
   const deadlineMs = Date.parse(deletionTimestamp) - (current - seconds) * 1000;
-  // If the new deadline would be in the past, use the current time instead. In that case, reduce a nonzero grace period to one second
-  // rather than zero, so that the kubelet still has to confirm the deletion.
+  // If the new deadline would be in the past, use the current time instead. In that case, reduce a nonzero
+  // grace period to one second rather than zero, so that the kubelet still has to confirm the deletion.
   return deadlineMs < nowMs
     ? withDeadline(object, nowMs, Math.min(seconds, 1))
     : withDeadline(object, deadlineMs, seconds);

@@ -1,11 +1,13 @@
 /**
- * The changes that the API server itself makes to an object on a write: it applies defaults before admission, and the resource's
- * strategy between mutating admission and validation. (Upstream: `defaults.go`, `strategy.go` and `registry/rest`.)
+ * The changes that the API server itself makes to an object on a write: it applies defaults before admission,
+ * and the resource's strategy between mutating admission and validation. (Upstream: `defaults.go`,
+ * `strategy.go` and `registry/rest`.)
  * Invariants
  *   DEF-1  defaulting is idempotent
  *   STR-1  the main endpoint never changes status, and /status never changes spec
  *   STR-2  generation increases if, and only if, the desired state has changed; /status never changes it
- *   STR-3  clients cannot change the identity: uid, creationTimestamp and deletion marks come from the stored object
+ *   STR-3  clients cannot change the identity: uid, creationTimestamp and deletion marks come from the stored
+ *          object
  */
 import { assert } from '@kubelab/component-base';
 import type { NamedResource } from '../errors.ts';
@@ -40,8 +42,9 @@ export function prepareForCreate(rt: StrategyResource, object: WithStatus): void
 }
 
 /**
- * Modifies `object` so that it is ready to replace `old`. `subresource` is the subresource being updated (`status`, `resize`, …), or
- * undefined for the object itself. `old` is not changed, but `object` may share nested values with it afterwards.
+ * Modifies `object` so that it is ready to replace `old`. `subresource` is the subresource being updated
+ * (`status`, `resize`, …), or undefined for the object itself. `old` is not changed, but `object` may share
+ * nested values with it afterwards.
  */
 export function prepareForUpdate(
   rt: StrategyResource,
@@ -66,8 +69,8 @@ export function prepareForUpdate(
 }
 
 /**
- * STR-3: copies the UID, creation timestamp and deletion fields from the stored object. Changes to the name or namespace are left for
- * validation to reject.
+ * STR-3: copies the UID, creation timestamp and deletion fields from the stored object. Changes to the name
+ * or namespace are left for validation to reject.
  */
 export function keepIdentity({ metadata }: KubeObject, old: KubeObject): void {
   metadata.uid = old.metadata.uid;
@@ -84,8 +87,8 @@ function keepToStatus(rules: KindRules, object: WithStatus, old: KubeObject): vo
 }
 
 /**
- * Returns the generation, incremented if the desired state has changed. Controllers copy it to `status.observedGeneration`, so that clients
- * can tell whether their change has been observed.
+ * Returns the generation, incremented if the desired state has changed. Controllers copy it to
+ * `status.observedGeneration`, so that clients can tell whether their change has been observed.
  */
 function nextGeneration(rules: KindRules, object: KubeObject, old: KubeObject): number | undefined {
   const { generation } = old.metadata;
@@ -100,8 +103,8 @@ function setOrDelete<T extends object, K extends keyof T>(target: T, key: K, val
 }
 
 /**
- * Sets timestamps that the client left out. `prepareForCreate` does this for new objects. For updates, the caller passes the server's
- * current time as `now`.
+ * Sets timestamps that the client left out. `prepareForCreate` does this for new objects. For updates, the
+ * caller passes the server's current time as `now`.
  */
 export function stampTimes(
   rt: NamedResource & WithRules,
@@ -116,7 +119,10 @@ export function allowsCreateOnUpdate(rt: NamedResource & WithRules): boolean {
   return rulesOf(rt).allowsCreateOnUpdate ?? false;
 }
 
-/** Returns whether an update may omit resourceVersion. If not, such a PUT is rejected with `must be specified for an update`. */
+/**
+ * Returns whether an update may omit resourceVersion. If not, such a PUT is rejected with
+ * `must be specified for an update`.
+ */
 export function allowsUnconditionalUpdate(rt: NamedResource & WithRules): boolean {
   return rulesOf(rt).allowsUnconditionalUpdate ?? true;
 }

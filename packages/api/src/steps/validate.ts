@@ -1,6 +1,6 @@
 /**
- * Returns an object's validation errors and warnings, with upstream's field paths and messages (`pkg/apis/<group>/validation`). Runs
- * after defaulting and the strategy.
+ * Returns an object's validation errors and warnings, with upstream's field paths and messages
+ * (`pkg/apis/<group>/validation`). Runs after defaulting and the strategy.
  * Invariants
  *   VAL-1  validation never changes the object
  */
@@ -24,8 +24,8 @@ interface ValidatedResource extends NamedResource, WithRules {
 }
 
 /**
- * Returns all validation errors for `object`, or an empty list if it is valid. For an update, `old` is the stored object. `subresource` is
- * set if the request targets a subresource.
+ * Returns all validation errors for `object`, or an empty list if it is valid. For an update, `old` is the
+ * stored object. `subresource` is set if the request targets a subresource.
  */
 export function validate(
   rt: ValidatedResource,
@@ -36,7 +36,8 @@ export function validate(
 ): FieldError[] {
   const found = errorsOf(rt, object, old, subresource, options);
   if (old === undefined) return found;
-  // The stored object is validated as if it were new. For a status write, it is validated as an update that changes nothing.
+  // The stored object is validated as if it were new. For a status write, it is validated as an update that
+  // changes nothing.
   return withoutRatcheted(found, () =>
     isReport(subresource)
       ? errorsOf(rt, old, old, subresource, options)

@@ -366,7 +366,8 @@ test('metadata is checked for every kind', () => {
   const fieldsOf = (resource: Resource) => GOOD.find(([name]) => name === resource)?.[1] ?? {};
   for (const [resource, metadata, want] of cases) {
     const given = object(resource, fieldsOf(resource), metadata);
-    // Remove a namespace's default label, because it contains the name, which might not be a valid label value.
+    // Remove a namespace's default label, because it contains the name, which might not be a valid label
+    // value.
     if (resource === 'namespaces') delete given.metadata.labels;
     assert.deepEqual(messages(resource, given), want, JSON.stringify(metadata));
   }

@@ -9,8 +9,8 @@ import { validate } from '../steps/validate.ts';
 export type Place = readonly [group: string, plural: string, version?: string];
 
 /**
- * Returns one line for each validation error. To test an update, pass the old object's fields as `before`. Defaults are applied to both
- * objects first.
+ * Returns one line for each validation error. To test an update, pass the old object's fields as `before`.
+ * Defaults are applied to both objects first.
  */
 export function problems([group, plural, version = 'v1']: Place, fields: object, before?: object): string {
   const resource = findResource(group, version, plural);

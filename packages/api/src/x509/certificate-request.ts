@@ -1,4 +1,7 @@
-/** Parses PKCS #10 certificate requests (RFC 2986). Error messages match Go's `crypto/x509`, because Kubernetes clients see them. */
+/**
+ * Parses PKCS #10 certificate requests (RFC 2986). Error messages match Go's `crypto/x509`, because
+ * Kubernetes clients see them.
+ */
 import { constants, type KeyObject, verify } from 'node:crypto';
 import type { Pkcs10CertificateRequest } from '@peculiar/x509';
 import { must } from '@kubelab/component-base';
@@ -10,13 +13,16 @@ import { publicKeyOf } from './public-key.ts';
 export interface CertificateRequest extends Subject, AlternativeNames {
   /** Undefined if the type of the key is unknown. */
   readonly publicKey: KeyObject | undefined;
-  /** Verifies the request's signature against its public key. Returns an error message, or undefined if the signature is valid. */
+  /**
+   * Verifies the request's signature against its public key. Returns an error message, or undefined if the
+   * signature is valid.
+   */
   signatureProblem(): string | undefined;
 }
 
 /**
- * A certificate request, plus the subject and public key that a signer copies into the certificate. Both are re-encoded from the parsed
- * values, so that the signer signs exactly what the approver saw.
+ * A certificate request, plus the subject and public key that a signer copies into the certificate. Both are
+ * re-encoded from the parsed values, so that the signer signs exactly what the approver saw.
  */
 export interface ParsedCertificateRequest extends CertificateRequest {
   readonly parts: Pick<Pkcs10CertificateRequest, 'subjectName' | 'publicKey'>;

@@ -8,7 +8,10 @@ export function certificateOfDer(der: Buffer): X509Certificate {
   return new X509Certificate(der);
 }
 
-/** Returns the unmodified alternative names of a valid certificate. Node's `subjectAltName` would quote some of them. */
+/**
+ * Returns the unmodified alternative names of a valid certificate. Node's `subjectAltName` would quote some
+ * of them.
+ */
 export function namesOfCertificate({ raw }: X509Certificate): AlternativeNames {
   return alternativeNamesOf(parseDer(raw, (x509, bytes) => new x509.X509Certificate(bytes).extensions));
 }

@@ -1,6 +1,6 @@
 /**
- * Splits DER into tags, lengths and contents. kubelab itself uses this module only to check the outer length, and leaves the parsing to
- * `@peculiar/x509`.
+ * Splits DER into tags, lengths and contents. kubelab itself uses this module only to check the outer length,
+ * and leaves the parsing to `@peculiar/x509`.
  */
 
 /** Thrown for malformed or unexpected DER. The messages match Go's `encoding/asn1`. */

@@ -3,10 +3,16 @@ import type * as Library from '@peculiar/x509';
 import { errorMessage } from '@kubelab/component-base';
 import { DerReader, TAG } from './der.ts';
 
-/** The lazily loaded `@peculiar/x509` module. Sharing it across the process is safe, because it is only a cache. */
+/**
+ * The lazily loaded `@peculiar/x509` module. Sharing it across the process is safe, because it is only a
+ * cache.
+ */
 let library: typeof Library | undefined;
 
-/** Loads `@peculiar/x509` on first use, because that is slow and few labs need it. Validation is synchronous, so it uses `require`. */
+/**
+ * Loads `@peculiar/x509` on first use, because that is slow and few labs need it. Validation is synchronous,
+ * so it uses `require`.
+ */
 export function x509Library(): typeof Library {
   if (library !== undefined) return library;
   const require = createRequire(import.meta.url);
@@ -17,14 +23,20 @@ export function x509Library(): typeof Library {
   return library;
 }
 
-/** Throws Go's error unless the bytes are exactly one sequence. The library and OpenSSL would ignore trailing data. */
+/**
+ * Throws Go's error unless the bytes are exactly one sequence. The library and OpenSSL would ignore trailing
+ * data.
+ */
 export function requireOneSequence(der: Buffer): void {
   const envelope = new DerReader(der);
   envelope.read(TAG.sequence);
   envelope.expectEnd();
 }
 
-/** Calls `parse` with the `@peculiar/x509` module, and rethrows its errors with the prefix that Go's `encoding/asn1` uses. */
+/**
+ * Calls `parse` with the `@peculiar/x509` module, and rethrows its errors with the prefix that Go's
+ * `encoding/asn1` uses.
+ */
 export function parseDer<T>(
   der: Buffer,
   parse: (x509: typeof Library, bytes: Uint8Array<ArrayBuffer>) => T,

@@ -16,11 +16,14 @@ export interface AlternativeNames {
   readonly uris: readonly string[];
 }
 
-/** Extracts the common name and organizations from a subject. If there are several common names, the last one is used. */
+/**
+ * Extracts the common name and organizations from a subject. If there are several common names, the last one
+ * is used.
+ */
 export function subjectOf(name: Name): Subject {
   const textsOf = (type: 'CN' | 'O') => {
-    // Reject attribute values of unknown types, because a TLS server might read such a value as a name. `toJSON`
-    // marks them with a leading "#", which it escapes in a text.
+    // Reject attribute values of unknown types, because a TLS server might read such a value as a name.
+    // `toJSON` marks them with a leading "#", which it escapes in a text.
     if (name.toJSON().some((attributes) => attributes[type]?.some((value) => value.startsWith('#'))))
       throw new Error('x509: invalid RDNSequence: invalid attribute value: unsupported string type');
     return name.getField(type);

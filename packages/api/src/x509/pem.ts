@@ -1,4 +1,7 @@
-/** Reads PEM text by the rules of Go's `encoding/pem`: text between blocks is ignored, and so are blocks that are not well-formed. */
+/**
+ * Reads PEM text by the rules of Go's `encoding/pem`: text between blocks is ignored, and so are blocks that
+ * are not well-formed.
+ */
 
 export interface PemBlock {
   /** `CERTIFICATE`, `CERTIFICATE REQUEST`, … */
@@ -12,7 +15,9 @@ const END = '-----END ';
 const DASHES = '-----';
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 
-/** Yields the PEM blocks in the text. Runs in linear time, even if many lines look like the start of a block. */
+/**
+ * Yields the PEM blocks in the text. Runs in linear time, even if many lines look like the start of a block.
+ */
 export function* pemBlocks(text: string): Iterable<PemBlock> {
   let at = 0;
   for (;;) {

@@ -19,8 +19,8 @@ const STRONG_CURVES = ['P-256', 'P-384', 'P-521'];
 const RSA_BITS = [3072, 4096];
 
 /**
- * Reads a `SubjectPublicKeyInfo` in DER. Returns undefined if the type of the key is unknown, and throws an Error if the key is
- * invalid.
+ * Reads a `SubjectPublicKeyInfo` in DER. Returns undefined if the type of the key is unknown, and throws an
+ * Error if the key is invalid.
  */
 export function publicKeyOf(der: Buffer): KeyObject | undefined {
   const algorithm = parseDer(der, (x509, bytes) => new x509.PublicKey(bytes)['asn'].algorithm.algorithm);

@@ -1,6 +1,9 @@
 import { type AdmissionPlugin, writtenPod } from '../contracts/admission.ts';
 
-/** Forces `imagePullPolicy: Always`, so that every pod needs credentials for a private image, even if the image is cached on the node. */
+/**
+ * Forces `imagePullPolicy: Always`, so that every pod needs credentials for a private image, even if the
+ * image is cached on the node.
+ */
 export const alwaysPullImages: AdmissionPlugin = {
   name: 'AlwaysPullImages',
   admit(attributes) {

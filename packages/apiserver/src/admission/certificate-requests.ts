@@ -18,8 +18,8 @@ const CLIENT_SIGNER = 'kubernetes.io/kube-apiserver-client';
 const GROUP = 'certificates.k8s.io';
 
 /**
- * Records the requesting user in a new CertificateSigningRequest, for the approver to check. This is not an optional plugin, so it cannot
- * be disabled.
+ * Records the requesting user in a new CertificateSigningRequest, for the approver to check. This is not an
+ * optional plugin, so it cannot be disabled.
  */
 export const certificateRequester: AdmissionPlugin = {
   name: 'CertificateRequester',
@@ -37,7 +37,10 @@ export const certificateRequester: AdmissionPlugin = {
   },
 };
 
-/** Fills in the condition timestamps that clients omit when they approve, deny or sign a CertificateSigningRequest. */
+/**
+ * Fills in the condition timestamps that clients omit when they approve, deny or sign a
+ * CertificateSigningRequest.
+ */
 export function certificateConditionTimes(clock: Clock): AdmissionPlugin {
   return {
     name: 'CertificateConditionTimes',
@@ -69,7 +72,10 @@ export function certificateApproval(authorizer: Authorizer): AdmissionPlugin {
   };
 }
 
-/** Only users with the `sign` permission for the signer may issue a request's certificate or mark the request as failed. */
+/**
+ * Only users with the `sign` permission for the signer may issue a request's certificate or mark the request
+ * as failed.
+ */
 export function certificateSigning(authorizer: Authorizer): AdmissionPlugin {
   return {
     name: 'CertificateSigning',

@@ -12,8 +12,8 @@ test('admission accepts proxy requests, whose options have no metadata', async (
     metadata: { name: 's' },
     spec: { ports: [{ port: 80 }] },
   });
-  // Admission runs before the proxy looks up a backend, so the test needs no real backends. The query string is meant for the backend, so
-  // the API server must not validate `dryRun`.
+  // Admission runs before the proxy looks up a backend, so the test needs no real backends. The query string
+  // is meant for the backend, so the API server must not validate `dryRun`.
   const service = await api.ask('GET /api/v1/namespaces/default/services/s/proxy/a?dryRun=maybe');
   assert.match(service.json.message, /no endpoints available/);
   const as = { name: 'system:node:n', groups: ['system:nodes', 'system:masters'] };

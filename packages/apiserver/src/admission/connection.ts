@@ -5,13 +5,17 @@ import { attributesOf } from '../registry/create.ts';
 
 const STREAMS = new Set(['stdin', 'stdout', 'stderr', 'tty']);
 
-/** Runs admission for exec, attach, port-forward and proxy. Nothing is stored, but webhooks and policies may reject the connection. */
+/**
+ * Runs admission for exec, attach, port-forward and proxy. Nothing is stored, but webhooks and policies may
+ * reject the connection.
+ */
 export async function admitConnection(call: Call, admission: Admission): Promise<void> {
   const attributes: Attributes = {
-    // Pass an empty query, so that it is not parsed as write options. The real query configures the connection or is meant for the proxied
-    // server.
+    // Pass an empty query, so that it is not parsed as write options. The real query configures the
+    // connection or is meant for the proxied server.
     ...attributesOf({ ...call, query: new URLSearchParams() }, 'CONNECT', undefined, undefined),
-    // The options object has no metadata, so it is not a real `KubeObject`. Plugins that handle CONNECT do not expect any metadata.
+    // The options object has no metadata, so it is not a real `KubeObject`. Plugins that handle CONNECT do
+    // not expect any metadata.
     object: { kind: call.subresource?.kind, apiVersion: 'v1', ...optionsOf(call) } as unknown as KubeObject,
   };
   await admission.admit(attributes);

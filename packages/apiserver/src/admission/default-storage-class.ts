@@ -3,8 +3,8 @@ import { type AdmissionPlugin, isCoreObject } from '../contracts/admission.ts';
 import type { DefaultClassDeps } from './default-class.ts';
 
 /**
- * Assigns the default StorageClass to a new claim that does not specify a class. An empty `storageClassName` is preserved, because it
- * explicitly requests no class.
+ * Assigns the default StorageClass to a new claim that does not specify a class. An empty `storageClassName`
+ * is preserved, because it explicitly requests no class.
  */
 export function defaultStorageClass({ lookup, upToDate }: DefaultClassDeps): AdmissionPlugin {
   return {

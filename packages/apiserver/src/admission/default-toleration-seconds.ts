@@ -6,8 +6,8 @@ const NOT_READY = 'node.kubernetes.io/not-ready';
 const UNREACHABLE = 'node.kubernetes.io/unreachable';
 
 /**
- * Adds tolerations for the not-ready and unreachable taints, unless the pod already has them. They limit how long the pod stays on such a
- * node.
+ * Adds tolerations for the not-ready and unreachable taints, unless the pod already has them. They limit how
+ * long the pod stays on such a node.
  */
 export function defaultTolerationSeconds(flags: ApiServerFlags): AdmissionPlugin {
   return {

@@ -1,7 +1,10 @@
 import type { Service } from '@kubelab/api';
 import { type AdmissionPlugin, isCore, refused } from '../contracts/admission.ts';
 
-/** Rejects new `externalIPs`, because they let a Service intercept traffic to those addresses. Existing external IPs may remain. */
+/**
+ * Rejects new `externalIPs`, because they let a Service intercept traffic to those addresses. Existing
+ * external IPs may remain.
+ */
 export const denyServiceExternalIPs: AdmissionPlugin = {
   name: 'DenyServiceExternalIPs',
   validate(attributes) {

@@ -1,4 +1,6 @@
-/** Supports `matchPolicy: Equivalent` by converting a write to another version or group of the same resource. */
+/**
+ * Supports `matchPolicy: Equivalent` by converting a write to another version or group of the same resource.
+ */
 import type { KubeObject } from '@kubelab/api';
 import { applyDefaults, conformObject, type ServedResource } from '@kubelab/api/server';
 import { oncePer } from '@kubelab/component-base';
@@ -28,7 +30,9 @@ export async function viewAs(attributes: Attributes, resource: ServedResource): 
   return { ...attributes, resource, object, old, requested: attributes };
 }
 
-/** Replaces the object in the original request with `patched`, converted back to that request's API version. */
+/**
+ * Replaces the object in the original request with `patched`, converted back to that request's API version.
+ */
 export async function changeThrough(view: Attributes, patched: KubeObject): Promise<void> {
   const { requested } = view;
   if (requested === undefined) return changeTo(view, patched);
@@ -36,8 +40,8 @@ export async function changeThrough(view: Attributes, patched: KubeObject): Prom
 }
 
 /**
- * Converts an object to the version `to`. Subresource bodies such as Scale are returned unchanged, because they are the same in every
- * version.
+ * Converts an object to the version `to`. Subresource bodies such as Scale are returned unchanged, because
+ * they are the same in every version.
  */
 async function converted(
   attributes: Attributes,
@@ -52,7 +56,8 @@ async function converted(
 }
 
 /**
- * Canonicalizes the object that a webhook or policy returned and applies defaults. Then overwrites the request's object with it, in place.
+ * Canonicalizes the object that a webhook or policy returned and applies defaults. Then overwrites the
+ * request's object with it, in place.
  */
 function changeTo(attributes: Attributes, patched: KubeObject): void {
   const { object, resource } = attributes;
@@ -63,7 +68,10 @@ function changeTo(attributes: Attributes, patched: KubeObject): void {
   Object.assign(object, shaped);
 }
 
-/** Whether the request's body is an object of the resource's kind, as opposed to a Scale or the options of a connection. */
+/**
+ * Whether the request's body is an object of the resource's kind, as opposed to a Scale or the options of a
+ * connection.
+ */
 function hasOwnKind({ resource, subresource, operation }: Attributes): boolean {
   const view = resource.subresources.find(({ name }) => name === subresource);
   return operation !== 'CONNECT' && (view === undefined || view.schema === resource.schema);

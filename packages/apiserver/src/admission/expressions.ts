@@ -82,8 +82,8 @@ export interface ExpressionScope {
   readonly hasParams?: boolean;
   readonly paramsType?: CelType | undefined;
   /**
-   * Whether the `authorizer` variable is declared. It is false for a `messageExpression`, which can only use the authorizer indirectly,
-   * through the policy's variables.
+   * Whether the `authorizer` variable is declared. It is false for a `messageExpression`, which can only use
+   * the authorizer indirectly, through the policy's variables.
    */
   readonly hasAuthorizer?: boolean;
   /** The variables of a policy; each may refer to previous ones. */
@@ -94,7 +94,10 @@ export interface ExpressionScope {
   readonly structType?: (name: string) => CelType | undefined;
 }
 
-/** Creates the environment in which expressions are compiled, with upstream's error texts. Throws CompileError. */
+/**
+ * Creates the environment in which expressions are compiled, with upstream's error texts. Throws
+ * CompileError.
+ */
 export function environmentOf(scope: ExpressionScope): Environment {
   const variables: Record<string, CelType> = {
     object: scope.objectType ?? DYN,
@@ -179,8 +182,8 @@ export class ExpressionInput {
   }
 
   /**
-   * Evaluates an expression. If it needs an authorization decision, fetches the decision and evaluates the expression again. `budget` is
-   * the remaining CEL cost budget of the request. Throws EvaluationError.
+   * Evaluates an expression. If it needs an authorization decision, fetches the decision and evaluates the
+   * expression again. `budget` is the remaining CEL cost budget of the request. Throws EvaluationError.
    */
   async evaluate(
     program: Program,
@@ -265,8 +268,8 @@ class NamedValues extends CelStruct {
 }
 
 /**
- * Returns true if all match conditions are true, and false if any is false. Otherwise throws an Error for the conditions that could not be
- * evaluated.
+ * Returns true if all match conditions are true, and false if any is false. Otherwise throws an Error for the
+ * conditions that could not be evaluated.
  */
 export async function conditionsHold(
   conditions: readonly { readonly name: string; readonly program: Program }[],

@@ -1,8 +1,8 @@
 import { type AdmissionPlugin, writtenPod } from '../contracts/admission.ts';
 
 /**
- * Adds a toleration for each extended resource that a pod requests, because nodes with such hardware are often tainted with the resource
- * name.
+ * Adds a toleration for each extended resource that a pod requests, because nodes with such hardware are
+ * often tainted with the resource name.
  */
 export const extendedResourceToleration: AdmissionPlugin = {
   name: 'ExtendedResourceToleration',

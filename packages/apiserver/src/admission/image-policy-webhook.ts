@@ -25,8 +25,8 @@ const TTL_MAX_MS = 30 * 60_000;
 const BACKOFF_MAX_MS = 5 * 60_000;
 
 /**
- * Parses the ImagePolicyWebhook configuration, and throws if it is invalid. `readFile` is used to read the kubeconfig and the files that it
- * references.
+ * Parses the ImagePolicyWebhook configuration, and throws if it is invalid. `readFile` is used to read the
+ * kubeconfig and the files that it references.
  */
 export function imagePolicyConfigOf(value: unknown, readFile: (path: string) => Buffer): ImagePolicyConfig {
   const { imagePolicy } = (value ?? {}) as { readonly imagePolicy?: Readonly<Record<string, unknown>> };
@@ -100,7 +100,10 @@ export function imagePolicyWebhook(clock: Clock, config: ImagePolicyConfig | und
   };
 }
 
-/** Builds the image review data to send to the webhook. Returns undefined unless the request creates or updates a pod. */
+/**
+ * Builds the image review data to send to the webhook. Returns undefined unless the request creates or
+ * updates a pod.
+ */
 function reviewOf(attributes: Attributes): object | undefined {
   const { subresource, operation, object, namespace } = attributes;
   const isPod = isCore(attributes, 'pods') && (operation === 'CREATE' || operation === 'UPDATE');

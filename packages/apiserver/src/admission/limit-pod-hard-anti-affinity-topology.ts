@@ -2,7 +2,10 @@ import { type AdmissionPlugin, refused, writtenPod } from '../contracts/admissio
 
 const HOSTNAME = 'kubernetes.io/hostname';
 
-/** Required pod anti-affinity may only use the hostname topology key, so that a pod cannot keep other pods out of a whole zone. */
+/**
+ * Required pod anti-affinity may only use the hostname topology key, so that a pod cannot keep other pods out
+ * of a whole zone.
+ */
 export const limitPodHardAntiAffinityTopology: AdmissionPlugin = {
   name: 'LimitPodHardAntiAffinityTopology',
   validate(attributes) {

@@ -19,14 +19,17 @@ const ANNOTATION = 'kubernetes.io/limit-ranger';
 
 type Quantities = Readonly<Record<string, string | number>>;
 
-/** Sets the namespace's default requests and limits for containers, and checks the limits for pods and claims. */
+/**
+ * Sets the namespace's default requests and limits for containers, and checks the limits for pods and claims.
+ */
 export function limitRanger(lookup: Lookup): AdmissionPlugin {
   const rangesFor = (attributes: Attributes): LimitRange[] => {
     const { operation, subresource, namespace, object } = attributes;
     const isPod = isCore(attributes, 'pods') && (subresource === '' || subresource === 'resize');
     const isClaim = isCore(attributes, 'persistentvolumeclaims') && subresource === '';
     if ((!isPod && !isClaim) || object === undefined || operation === 'DELETE') return [];
-    // Skip ordinary pod updates, because a pod's resources can only be changed through the `resize` subresource.
+    // Skip ordinary pod updates, because a pod's resources can only be changed through the `resize`
+    // subresource.
     if (isPod && operation === 'UPDATE' && subresource === '') return [];
     return lookup.list(LimitRange, namespace);
   };
@@ -50,7 +53,10 @@ export function limitRanger(lookup: Lookup): AdmissionPlugin {
   };
 }
 
-/** Applies the LimitRange's defaults, and lists them in an annotation, because they do not appear in the user's manifest. */
+/**
+ * Applies the LimitRange's defaults, and lists them in an annotation, because they do not appear in the
+ * user's manifest.
+ */
 function setDefaults(pod: Pod, range: LimitRange): void {
   const items = (range.spec?.limits ?? []).filter(({ type }) => type === 'Container');
   const requests: Quantities = Object.assign({}, ...items.map((item) => item.defaultRequest));

@@ -1,4 +1,7 @@
-/** The ResourceQuota plugin's `limitedResources`: what a namespace may only use if one of its quotas covers it. */
+/**
+ * The ResourceQuota plugin's `limitedResources`: what a namespace may only use if one of its quotas covers
+ * it.
+ */
 import {
   isInScope,
   type KubeObject,
@@ -23,7 +26,10 @@ export function limitedResourcesOf(value: unknown): readonly LimitedResource[] {
   return limitedResources;
 }
 
-/** Throws 403 unless the quotas cover each limited resource that the object uses, and each limited scope that it is in. */
+/**
+ * Throws 403 unless the quotas cover each limited resource that the object uses, and each limited scope that
+ * it is in.
+ */
 export function requireCoveringQuotas(
   attributes: Attributes,
   object: KubeObject,

@@ -20,7 +20,10 @@ export interface Matching {
   readonly rules: readonly Rule[];
   readonly namespaceSelector?: LabelSelector | undefined;
   readonly objectSelector?: LabelSelector | undefined;
-  /** With `Exact`, the rules must name the version of the request. Otherwise any version of the resource matches. */
+  /**
+   * With `Exact`, the rules must name the version of the request. Otherwise any version of the resource
+   * matches.
+   */
   readonly matchPolicy?: string | undefined;
 }
 
@@ -29,7 +32,10 @@ export interface MatchingDeps {
   readonly kinds: () => readonly ServedResource[];
 }
 
-/** Webhooks do not apply to the configuration of admission, because a broken webhook could otherwise block its own fix. */
+/**
+ * Webhooks do not apply to the configuration of admission, because a broken webhook could otherwise block its
+ * own fix.
+ */
 export function isExempt({ resource }: Attributes): boolean {
   return resource.group === 'admissionregistration.k8s.io';
 }
@@ -48,8 +54,9 @@ export function isReview({ resource }: Attributes): boolean {
 }
 
 /**
- * Returns the API version of the resource that matches the rules: the requested version or an equivalent one. Returns undefined if none
- * matches. Throws 404 if the namespace selector needs a namespace that does not exist.
+ * Returns the API version of the resource that matches the rules: the requested version or an equivalent one.
+ * Returns undefined if none matches. Throws 404 if the namespace selector needs a namespace that does not
+ * exist.
  */
 export async function matchedAs(
   attributes: Attributes,
@@ -64,7 +71,10 @@ export async function matchedAs(
   return isSelected ? resource : undefined;
 }
 
-/** Returns the requested resource if a rule matches it, or else the first equivalent resource that matches. Ignores selectors. */
+/**
+ * Returns the requested resource if a rule matches it, or else the first equivalent resource that matches.
+ * Ignores selectors.
+ */
 export function matchRules(
   attributes: Attributes,
   { rules, matchPolicy }: Pick<Matching, 'rules' | 'matchPolicy'>,

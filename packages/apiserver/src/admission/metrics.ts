@@ -123,7 +123,10 @@ export class AdmissionMetrics {
     });
   }
 
-  /** Records that a policy rejected or changed a write, or failed to evaluate. `action` is the binding's validation action. */
+  /**
+   * Records that a policy rejected or changed a write, or failed to evaluate. `action` is the binding's
+   * validation action.
+   */
   policy(
     kind: 'validating' | 'mutating',
     { policy, binding }: { readonly policy: string; readonly binding: string },
@@ -135,7 +138,9 @@ export class AdmissionMetrics {
   }
 }
 
-/** Returns the value of the `error_type` label. As in upstream, a failed validation also counts as an error. */
+/**
+ * Returns the value of the `error_type` label. As in upstream, a failed validation also counts as an error.
+ */
 function errorTypeOf(problem: string | undefined): string {
   if (problem === undefined) return 'no_error';
   if (problem.startsWith('compilation')) return 'compile_error';

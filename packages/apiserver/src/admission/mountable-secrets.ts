@@ -6,8 +6,8 @@ const ENFORCE = 'kubernetes.io/enforce-mountable-secrets';
 type Use = readonly [place: string, secret: string | undefined];
 
 /**
- * Returns the reason to reject a pod whose ServiceAccount allows only the Secrets that it lists. As in Kubernetes,
- * projected volumes are not checked. With `isDebugged`, only the ephemeral containers are.
+ * Returns the reason to reject a pod whose ServiceAccount allows only the Secrets that it lists. As in
+ * Kubernetes, projected volumes are not checked. With `isDebugged`, only the ephemeral containers are.
  */
 export function unlistedSecret(
   { spec }: Pod,

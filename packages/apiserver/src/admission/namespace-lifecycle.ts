@@ -6,7 +6,9 @@ import { isReview } from './matching.ts';
 /** Namespaces that the cluster needs, and that cannot be deleted. */
 const PROTECTED_NAMESPACES = new Set(['default', 'kube-system', 'kube-public']);
 
-/** Rejects new objects in a namespace that is missing or terminating, and the deletion of system namespaces. */
+/**
+ * Rejects new objects in a namespace that is missing or terminating, and the deletion of system namespaces.
+ */
 export function namespaceLifecycle(lookup: Lookup): AdmissionPlugin {
   return {
     name: 'NamespaceLifecycle',

@@ -18,7 +18,10 @@ const KUBELET_SIGNERS = new Set([
   'kubernetes.io/kube-apiserver-client-kubelet',
 ]);
 
-/** Checks that the common name in a kubelet's CSR is `system:node:<node>`. The signer validates the rest of the request. */
+/**
+ * Checks that the common name in a kubelet's CSR is `system:node:<node>`. The signer validates the rest of
+ * the request.
+ */
 export function nodeCertificateRequest(attributes: Attributes, node: string): void {
   if (attributes.operation !== 'CREATE') return;
   const { signerName, request } = (attributes.object as CertificateSigningRequest).spec;
@@ -38,7 +41,10 @@ export interface NodeDeps {
   readonly authorizer: Authorizer;
 }
 
-/** Checks that a PodCertificateRequest references a pod on the requesting node, and matches that pod's actual identity. */
+/**
+ * Checks that a PodCertificateRequest references a pod on the requesting node, and matches that pod's actual
+ * identity.
+ */
 export async function podCertificateRequest(
   attributes: Attributes,
   node: string,

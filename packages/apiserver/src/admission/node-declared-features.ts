@@ -3,7 +3,9 @@ import { type AdmissionPlugin, refused } from '../contracts/admission.ts';
 import type { Lookup } from '../objects/lookup.ts';
 import { nodeOf, resizedPod } from './pod-resize-validator.ts';
 
-/** Rejects a pod update that needs a feature which the pod's node does not list in `status.declaredFeatures`. */
+/**
+ * Rejects a pod update that needs a feature which the pod's node does not list in `status.declaredFeatures`.
+ */
 export function nodeDeclaredFeatureValidator(lookup: Lookup): AdmissionPlugin {
   return {
     name: 'NodeDeclaredFeatureValidator',

@@ -23,10 +23,11 @@ export interface NodeRestrictionDeps extends NodeDeps {
 }
 
 /**
- * Restricts what a kubelet may write, depending on the object (upstream: `plugin/pkg/admission/noderestriction`).
+ * Restricts what a kubelet may write, depending on the object (upstream:
+ * `plugin/pkg/admission/noderestriction`).
  * Invariants
- *   KUBELET-1  a kubelet only writes its own Node, Lease and pods; it cannot change taints or protected labels, and can only request
- *              tokens for pods on its node
+ *   KUBELET-1  a kubelet only writes its own Node, Lease and pods; it cannot change taints or protected
+ *              labels, and can only request tokens for pods on its node
  */
 export function nodeRestriction(deps: NodeRestrictionDeps): AdmissionPlugin {
   const { lookup, features } = deps;
@@ -115,7 +116,10 @@ async function mirrorPod(attributes: Attributes, node: string, lookup: Lookup): 
     throw refused(attributes, `node "${node}" can not create pods that reference ${reference}`);
 }
 
-/** The kubelet may write the status, except for the fields that the ResourceClaim controller and the scheduler own. */
+/**
+ * The kubelet may write the status, except for the fields that the ResourceClaim controller and the scheduler
+ * own.
+ */
 function podStatus(attributes: Attributes, node: string): void {
   const old = attributes.old as Pod | undefined;
   const pod = attributes.object as Pod | undefined;
@@ -261,7 +265,10 @@ const ALLOWED_LABELS = new Set([
 const ALLOWED_LABEL_DOMAINS = ['kubelet.kubernetes.io', 'node.kubernetes.io'];
 const OWN_DOMAINS = ['kubernetes.io', 'k8s.io'];
 
-/** Returns the labels that a kubelet may not set, because a compromised node could use them to attract pods of other tenants. */
+/**
+ * Returns the labels that a kubelet may not set, because a compromised node could use them to attract pods of
+ * other tenants.
+ */
 function forbiddenNodeLabels(keys: readonly string[]): string[] {
   return keys.filter((key) => !ALLOWED_LABELS.has(key) && isProtected(domainOf(key))).toSorted();
 }

@@ -7,8 +7,8 @@ import { PARTS } from '../optional/parts.ts';
 import type { NodeDeps } from './node-certificates.ts';
 
 /**
- * Restricts the audience of a token that a kubelet requests for a pod. Audiences used by the pod's volumes or their CSI drivers are
- * allowed. Any other requires the `request-serviceaccounts-token-audience` permission.
+ * Restricts the audience of a token that a kubelet requests for a pod. Audiences used by the pod's volumes or
+ * their CSI drivers are allowed. Any other requires the `request-serviceaccounts-token-audience` permission.
  */
 export async function checkTokenAudience(
   attributes: Attributes,

@@ -4,8 +4,9 @@ import { type AdmissionPlugin, type Attributes, refused } from '../contracts/adm
 import { type AccessRequest, type Authorizer, permission } from '../contracts/authorizer.ts';
 
 /**
- * Deleting an owner also deletes its dependents, so setting an object's owner references requires permission to delete that object. Setting
- * `blockOwnerDeletion` can delay the owner's deletion, so it requires permission to update the owner's finalizers.
+ * Deleting an owner also deletes its dependents, so setting an object's owner references requires permission
+ * to delete that object. Setting `blockOwnerDeletion` can delay the owner's deletion, so it requires
+ * permission to update the owner's finalizers.
  */
 export function ownerReferencesPermissionEnforcement(deps: {
   readonly authorizer: Authorizer;

@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { PLUGINS } from './plugins.ts';
 
-/** The admission plugins of Kubernetes 1.36 in the order in which they run. Those in parentheses are off by default. */
+/**
+ * The admission plugins of Kubernetes 1.36 in the order in which they run. Those in parentheses are off by
+ * default.
+ */
 const UPSTREAM = `
   (AlwaysAdmit) (NamespaceAutoProvision) NamespaceLifecycle (NamespaceExists) (LimitPodHardAntiAffinityTopology) LimitRanger
   ServiceAccount (NodeRestriction) TaintNodesByCondition (AlwaysPullImages) (ImagePolicyWebhook) PodSecurity (PodNodeSelector) Priority

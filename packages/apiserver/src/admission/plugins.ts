@@ -75,7 +75,9 @@ interface PluginDeps extends AdmissionDeps {
 
 interface Entry {
   readonly name: string;
-  /** Whether the plugin is enabled by default. It can still be turned off with `--disable-admission-plugins`. */
+  /**
+   * Whether the plugin is enabled by default. It can still be turned off with `--disable-admission-plugins`.
+   */
   readonly isDefault: boolean;
   readonly make: (deps: PluginDeps) => AdmissionPlugin;
   /** The feature gate that the plugin requires. */

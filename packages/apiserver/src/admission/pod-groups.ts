@@ -11,8 +11,8 @@ const isWrite = (attributes: Attributes, operation: Attributes['operation'], res
   qualifiedResource(attributes.resource) === resource;
 
 /**
- * Adds a finalizer to a new PodGroup, so that it is not deleted while it has pods. A controller removes the finalizer when the pods are
- * gone.
+ * Adds a finalizer to a new PodGroup, so that it is not deleted while it has pods. A controller removes the
+ * finalizer when the pods are gone.
  */
 export const podGroupProtection: AdmissionPlugin = {
   name: 'PodGroupProtection',

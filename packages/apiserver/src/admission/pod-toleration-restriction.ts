@@ -23,7 +23,10 @@ export function podTolerationDefaultsOf(value: unknown): PodTolerationDefaults {
   return { default: given, whitelist };
 }
 
-/** Adds the namespace's default tolerations to pods, and rejects tolerations that the namespace does not allow. */
+/**
+ * Adds the namespace's default tolerations to pods, and rejects tolerations that the namespace does not
+ * allow.
+ */
 export function podTolerationRestriction(
   lookup: Lookup,
   cluster: PodTolerationDefaults = podTolerationDefaultsOf(undefined),
@@ -66,7 +69,9 @@ export function podTolerationRestriction(
   };
 }
 
-/** Removes each toleration that is already covered by another toleration. If two are equal, the first is kept. */
+/**
+ * Removes each toleration that is already covered by another toleration. If two are equal, the first is kept.
+ */
 function merged(tolerations: readonly Toleration[]): Toleration[] {
   return tolerations.filter(
     (one, i) =>

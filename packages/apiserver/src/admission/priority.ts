@@ -60,7 +60,10 @@ async function setPriority(attributes: Attributes, lookup: Lookup): Promise<void
   }
 }
 
-/** Returns the default PriorityClass. If concurrent writes created several defaults, returns the class with the lowest value. */
+/**
+ * Returns the default PriorityClass. If concurrent writes created several defaults, returns the class with
+ * the lowest value.
+ */
 function defaultClass(lookup: Lookup): PriorityClass | undefined {
   return lookup
     .list(PriorityClass)

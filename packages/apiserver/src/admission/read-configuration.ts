@@ -39,8 +39,8 @@ const READERS: Readonly<Record<string, Read>> = {
 };
 
 /**
- * Reads an AdmissionConfiguration file. Paths in the file are relative to its directory. Throws an Error if the file is invalid or lists a
- * plugin that cannot be configured in kubelab.
+ * Reads an AdmissionConfiguration file. Paths in the file are relative to its directory. Throws an Error if
+ * the file is invalid or lists a plugin that cannot be configured in kubelab.
  */
 export function readAdmissionConfiguration(file: string | undefined): AdmissionConfiguration {
   if (file === undefined) return {};

@@ -35,8 +35,8 @@ const STATUS_POLL_MS = 20;
 /**
  * Enforces the quotas of a namespace.
  * Invariants
- *   QUOTA-1  the usage of an object is added to `status.used` in the transaction that stores the object, so API servers that
- *            create objects at the same time never exceed the quota
+ *   QUOTA-1  the usage of an object is added to `status.used` in the transaction that stores the object, so
+ *            API servers that create objects at the same time never exceed the quota
  */
 export function resourceQuotaAdmission(deps: {
   readonly lookup: Lookup;
@@ -49,14 +49,14 @@ export function resourceQuotaAdmission(deps: {
   const { lookup, clock, upToDate, flags, configuration } = deps;
   const locks = new NamespaceLocks();
   /**
-   * The quotas for which `waitForStatus` has timed out. Later writes do not wait for these quotas again, so an outage of the quota
-   * controller delays only one write.
+   * The quotas for which `waitForStatus` has timed out. Later writes do not wait for these quotas again, so
+   * an outage of the quota controller delays only one write.
    */
   const overdue = new Set<string>();
 
   /**
-   * Waits for the quota controller to copy `spec.hard` to `status.hard`. Only the limits in the status are enforced, so an object created
-   * right after its quota would otherwise bypass the quota.
+   * Waits for the quota controller to copy `spec.hard` to `status.hard`. Only the limits in the status are
+   * enforced, so an object created right after its quota would otherwise bypass the quota.
    */
   async function waitForStatus(attributes: Attributes): Promise<void> {
     const deadline = clock.monotonic() + STATUS_WAIT_MS;
@@ -128,8 +128,8 @@ export function resourceQuotaAdmission(deps: {
 }
 
 /**
- * Returns the update that adds the object's usage to the quota, or an empty list if the object does not count against the quota. Throws 403
- * if the quota would be exceeded.
+ * Returns the update that adds the object's usage to the quota, or an empty list if the object does not count
+ * against the quota. Throws 403 if the quota would be exceeded.
  */
 function addUsage(
   entry: CacheEntry,
@@ -176,11 +176,17 @@ function addUsage(
   ];
 }
 
-/** Serializes quota charges within a namespace. If they ran concurrently, all but one would conflict and have to be retried. */
+/**
+ * Serializes quota charges within a namespace. If they ran concurrently, all but one would conflict and have
+ * to be retried.
+ */
 class NamespaceLocks {
   readonly #last = new Map<string, { readonly done: Promise<void>; readonly waitsOutside: boolean }>();
 
-  /** `waitsOutside` says that the caller may wait for another program. The requests behind it then free their seats. */
+  /**
+   * `waitsOutside` says that the caller may wait for another program. The requests behind it then free their
+   * seats.
+   */
   take(key: string, waitsOutside: boolean): Promise<() => void> {
     const take = () => this.#take(key, waitsOutside);
     return this.#last.get(key)?.waitsOutside === true ? waitOutside(take) : take();

@@ -7,11 +7,17 @@ import { unlistedSecret } from './mountable-secrets.ts';
 const DEFAULT_NAME = 'default';
 export const TOKEN_MOUNT_PATH = '/var/run/secrets/kubernetes.io/serviceaccount';
 const TOKEN_SECONDS = 3607;
-/** How many times to look for a namespace's default ServiceAccount, which a controller creates shortly after the namespace. */
+/**
+ * How many times to look for a namespace's default ServiceAccount, which a controller creates shortly after
+ * the namespace.
+ */
 const DEFAULT_ACCOUNT_ATTEMPTS = 20;
 const DEFAULT_ACCOUNT_PAUSE_MS = 100;
 
-/** Assigns a service account to each new pod, and mounts a volume with the token, the API server's CA certificate and the namespace. */
+/**
+ * Assigns a service account to each new pod, and mounts a volume with the token, the API server's CA
+ * certificate and the namespace.
+ */
 export function serviceAccountAdmission(deps: {
   readonly lookup: Lookup;
   readonly random: Random;
@@ -45,7 +51,10 @@ export function serviceAccountAdmission(deps: {
   };
 }
 
-/** Rejects a mirror pod that references a service account or a secret, because static pods may not use the API. */
+/**
+ * Rejects a mirror pod that references a service account or a secret, because static pods may not use the
+ * API.
+ */
 function refuseMirrorPod(attributes: Attributes, pod: Pod): void {
   if (pod.spec.serviceAccountName) {
     throw refused(attributes, 'a mirror pod may not reference service accounts');

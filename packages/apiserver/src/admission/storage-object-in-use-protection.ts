@@ -7,7 +7,10 @@ const FINALIZERS: Readonly<Record<string, string>> = {
   'volumeattributesclasses.storage.k8s.io': 'kubernetes.io/vac-protection',
 };
 
-/** Adds a finalizer to volumes, claims and attribute classes, so that they remain while in use. Controllers remove it afterwards. */
+/**
+ * Adds a finalizer to volumes, claims and attribute classes, so that they remain while in use. Controllers
+ * remove it afterwards.
+ */
 export const storageObjectInUseProtection: AdmissionPlugin = {
   name: 'StorageObjectInUseProtection',
   admit(attributes) {

@@ -1,6 +1,6 @@
 /**
- * Proxies requests to aggregated API servers, for each APIService that refers to a Service. It also maintains an APIService for each of
- * this server's own group versions, and reports which ones are available.
+ * Proxies requests to aggregated API servers, for each APIService that refers to a Service. It also maintains
+ * an APIService for each of this server's own group versions, and reports which ones are available.
  * Reads: apiservices (cache). Writes: apiservices and their status, events.
  */
 import {
@@ -94,7 +94,8 @@ export class Aggregator {
   constructor(deps: AggregatorDeps) {
     this.#deps = deps;
     const found = deps.served.find(APIService.group, APIService.version, APIService.resource);
-    // Fall back to the built-in resource, because `--runtime-config` may have disabled APIServices for clients.
+    // Fall back to the built-in resource, because `--runtime-config` may have disabled APIServices for
+    // clients.
     this.#resource = found ?? servedBuiltIn(APIService);
     this.#cache = deps.objects.of(this.#resource);
     this.#documents = new RemoteDocuments(deps.objects.clock);
@@ -104,7 +105,10 @@ export class Aggregator {
     });
   }
 
-  /** Creates the APIServices for the locally served group versions. After `start`, the aggregator keeps them up to date. */
+  /**
+   * Creates the APIServices for the locally served group versions. After `start`, the aggregator keeps them
+   * up to date.
+   */
   async register(): Promise<void> {
     await this.#registerOwn();
     await this.#deps.objects.upToDate();
@@ -140,7 +144,10 @@ export class Aggregator {
     return this.#documents.all;
   }
 
-  /** Returns the OpenAPI v3 document for `apis/<group>/<version>` if it was converted from the aggregated server's v2 document. */
+  /**
+   * Returns the OpenAPI v3 document for `apis/<group>/<version>` if it was converted from the aggregated
+   * server's v2 document.
+   */
   convertedDocument(path: string): string | undefined {
     const [, group, version] = path.split('/');
     return this.#documents.converted(`${version}.${group}`)?.text;
@@ -236,7 +243,8 @@ export class Aggregator {
         const metadata = { ...object.metadata, uid: objects.random.uuid(), creationTimestamp: now };
         return { resource: this.#resource, key, object: { ...object, metadata } };
       });
-    // Try to create all missing APIServices in one transaction. If another server has already created some, create them one by one.
+    // Try to create all missing APIServices in one transaction. If another server has already created some,
+    // create them one by one.
     if (missing.length > 0 && !(await objects.createAll(missing))) {
       for (const { resource, key, object } of missing)
         await objects.create(resource, key, object).catch(ignoring('AlreadyExists'));
@@ -354,7 +362,10 @@ function conditionOf({ status }: APIService) {
   return getCondition(status?.conditions, 'Available');
 }
 
-/** Responds with plain text instead of a Status, so that kubectl prints its own message, which names the unavailable resource. */
+/**
+ * Responds with plain text instead of a Status, so that kubectl prints its own message, which names the
+ * unavailable resource.
+ */
 function unavailableText(error: unknown): BodyResponse {
   if (!isStatus(error, 'ServiceUnavailable')) throw error;
   return textBody(503, `${errorMessage(error)}\n`);

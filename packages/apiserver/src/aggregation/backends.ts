@@ -1,6 +1,6 @@
 /**
- * Sends requests to aggregated API servers. Headers identify the user, and the front proxy's client certificate proves that the headers are
- * genuine.
+ * Sends requests to aggregated API servers. Headers identify the user, and the front proxy's client
+ * certificate proves that the headers are genuine.
  */
 import type { IncomingMessage } from 'node:http';
 import { type Agent, request as httpsRequest, type RequestOptions } from 'node:https';
@@ -14,7 +14,10 @@ import { askForUpgrade, type Refusal, type Upgraded } from '../kubelet/client.ts
 import type { ServicePort } from '../outbound/service-agent.ts';
 import type { ApiRequest } from '../request/messages.ts';
 
-/** Returns an agent that opens TLS connections to one of a Service's endpoints. The implementation chooses the network route. */
+/**
+ * Returns an agent that opens TLS connections to one of a Service's endpoints. The implementation chooses the
+ * network route.
+ */
 export type AgentFor = (service: ServicePort, tls: BackendTls) => Agent;
 
 export interface BackendTls {
@@ -63,8 +66,8 @@ export class Backends {
   #options(apiService: APIService, { method, path, headers, body, signal }: BackendRequest): RequestOptions {
     const { namespace = '', name = '' } = apiService.spec?.service ?? {};
     const host = `${name}.${namespace}.svc`;
-    // Set Content-Length explicitly, because Node omits it for DELETE and OPTIONS. Without it, the backend would parse the body as a second
-    // request, which could claim to be from any user.
+    // Set Content-Length explicitly, because Node omits it for DELETE and OPTIONS. Without it, the backend
+    // would parse the body as a second request, which could claim to be from any user.
     const length = body === undefined ? {} : { 'content-length': body.length };
     const agent = this.#agent(apiService);
     return {
@@ -135,7 +138,10 @@ export function endToEnd(
   );
 }
 
-/** Builds the request for an aggregated API server. Headers that identify the user replace the client's credentials. */
+/**
+ * Builds the request for an aggregated API server. Headers that identify the user replace the client's
+ * credentials.
+ */
 export function forwardedRequest(
   { method, query, headers, signal }: ApiRequest,
   path: string,

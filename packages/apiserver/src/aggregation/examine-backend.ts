@@ -29,8 +29,8 @@ const unavailable = (reason: string, message: string): Examination => ({
 });
 
 /**
- * Checks that the Service exists, exposes the requested port, has endpoints, and responds to discovery. The checks run in the same order as
- * in upstream.
+ * Checks that the Service exists, exposes the requested port, has endpoints, and responds to discovery. The
+ * checks run in the same order as in upstream.
  */
 export async function examineBackend(apiService: APIService, ask: Ask, lookup: Lookup): Promise<Examination> {
   const { group = '', version = '', service } = apiService.spec;

@@ -18,7 +18,10 @@ export function withRemoteGroups(list: object, remote: readonly RemoteVersion[])
   return { ...rest, groups: [...merged.values()].sort((a, b) => inOrder(a.name, b.name)) };
 }
 
-/** Returns the response to `GET /apis/<group>`, if an aggregated API server provides at least one version of the group. */
+/**
+ * Returns the response to `GET /apis/<group>`, if an aggregated API server provides at least one version of
+ * the group.
+ */
 export function remoteGroup(
   name: string,
   own: object | undefined,

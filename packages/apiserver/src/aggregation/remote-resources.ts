@@ -18,8 +18,9 @@ const AGGREGATED = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDisco
 const NO_KIND = { group: '', version: '', kind: '' };
 
 /**
- * Returns the resources of an aggregated API server in the format of aggregated discovery, or undefined if it does not list them. `legacy`
- * is its response to `GET /apis/<group>/<version>`. If that is not a resource list, its own aggregated discovery document is used.
+ * Returns the resources of an aggregated API server in the format of aggregated discovery, or undefined if it
+ * does not list them. `legacy` is its response to `GET /apis/<group>/<version>`. If that is not a resource
+ * list, its own aggregated discovery document is used.
  */
 export async function remoteResources(
   { spec }: APIService,

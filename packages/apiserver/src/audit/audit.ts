@@ -47,7 +47,10 @@ export class Audit {
     this.#deps = deps;
   }
 
-  /** Creates the audit record for a request. Returns undefined if the policy's level for the request is `None`. */
+  /**
+   * Creates the audit record for a request. Returns undefined if the policy's level for the request is
+   * `None`.
+   */
   recordOf(request: ApiRequest, about: AuditedRequest): AuditRecord | undefined {
     const rule = this.#deps.policy.ruleFor(about.user, about.info);
     return rule.level === 'None' ? undefined : new AuditRecord(request, about, rule, this.#deps);
@@ -83,8 +86,8 @@ export class AuditRecord {
   }
 
   /**
-   * Returns a wrapped request for the handlers to use. The wrapper records the body when it is read, because the body identifies the
-   * object.
+   * Returns a wrapped request for the handlers to use. The wrapper records the body when it is read, because
+   * the body identifies the object.
    */
   get observed(): ApiRequest {
     const request = this.#request;
@@ -99,7 +102,8 @@ export class AuditRecord {
     const constraint = this.#impersonated?.constraint;
     const sent = response === undefined || this.#sent === undefined ? undefined : this.#json(this.#sent);
     const text = query.toString();
-    // Omit patch annotations at the Metadata level, because a patch contains parts of the object, which may be a Secret.
+    // Omit patch annotations at the Metadata level, because a patch contains parts of the object, which may
+    // be a Secret.
     const annotations = Object.fromEntries(
       [...this.annotations].filter(
         ([key]) => this.#rule.level !== 'Metadata' || !key.startsWith(PATCH_ANNOTATION),
@@ -170,7 +174,10 @@ function userInfo({ name, uid, groups, extra }: User): object {
   return { username: name, uid, groups, extra };
 }
 
-/** Builds the audit event's `objectRef`. For create and update requests, it also uses the metadata in the body. */
+/**
+ * Builds the audit event's `objectRef`. For create and update requests, it also uses the metadata in the
+ * body.
+ */
 function objectRef(info: RequestInfo, sent: unknown): object {
   const isWhole = info.verb === 'create' || info.verb === 'update';
   const metadata =
@@ -188,7 +195,10 @@ function objectRef(info: RequestInfo, sent: unknown): object {
   return Object.fromEntries(Object.entries(all).filter(([, text]) => Boolean(text)));
 }
 
-/** Returns the addresses from proxy headers, which a client can forge, followed by the connection's remote address. */
+/**
+ * Returns the addresses from proxy headers, which a client can forge, followed by the connection's remote
+ * address.
+ */
 function sourceIPs({ headers, peer }: ApiRequest): string[] {
   const forwarded = `${headers['x-forwarded-for'] ?? ''},${headers['x-real-ip'] ?? ''}`.split(',');
   const addresses = [...new Set(forwarded.map((text) => text.trim()).filter((text) => isIP(text) !== 0))];
@@ -203,7 +213,10 @@ function userAgent({ headers }: ApiRequest): string | undefined {
     : text;
 }
 
-/** Builds the audit event's `responseStatus`. For errors and deletions, it copies the fields of the Status in the response body. */
+/**
+ * Builds the audit event's `responseStatus`. For errors and deletions, it copies the fields of the Status in
+ * the response body.
+ */
 function statusOf(response: AuditedResponse, verb: string): object {
   const { code } = response;
   if (response.kind !== 'body' || (code < 400 && !verb.startsWith('delete'))) return { metadata: {}, code };

@@ -29,7 +29,10 @@ export interface LogFileOptions {
 const DAY_MS = 86_400_000;
 const STDOUT = 1;
 
-/** A log file that is rotated when it becomes too large. As in upstream, the names of old files contain the time. */
+/**
+ * A log file that is rotated when it becomes too large. As in upstream, the names of old files contain the
+ * time.
+ */
 export class LogFile {
   readonly #options: LogFileOptions;
   readonly #clock: Clock;
@@ -48,7 +51,8 @@ export class LogFile {
     const bytes = Buffer.from(`${line}\n`);
     const { maxSize, path } = this.#options;
     const isFull = maxSize > 0 && this.#bytes > 0 && this.#bytes + bytes.length > maxSize * 1024 * 1024;
-    // Only rotate regular files. Rotation renames the path, which must not happen to a device, a pipe or a symlink such as /dev/stdout.
+    // Only rotate regular files. Rotation renames the path, which must not happen to a device, a pipe or a
+    // symlink such as /dev/stdout.
     if (isFull && path !== '-' && lstatSync(path, { throwIfNoEntry: false })?.isFile() === true)
       this.#rotate();
     for (let at = 0; at < bytes.length;) at += writeSync(this.#descriptor, bytes, at);

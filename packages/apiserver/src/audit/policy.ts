@@ -122,8 +122,8 @@ function matches(rule: Rule, user: User, info: RequestInfo): boolean {
 }
 
 /**
- * Returns whether the rule matches the request's resource. `pods` matches only pods, `pods/log` matches that subresource, `pods/*` matches
- * pods and all their subresources, and `*` matches everything.
+ * Returns whether the rule matches the request's resource. `pods` matches only pods, `pods/log` matches that
+ * subresource, `pods/*` matches pods and all their subresources, and `*` matches everything.
  */
 function resourceMatches(
   { group = '', resources = [], resourceNames = [] }: NonNullable<Rule['resources']>[number],

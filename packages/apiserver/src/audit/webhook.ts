@@ -22,8 +22,8 @@ const TRIES_MAX = 4;
 const FIRST_PAUSE_MS = 1000;
 
 /**
- * Sends audit events to a webhook in batches, without delaying API requests. If the webhook is unavailable for a long time, new events are
- * dropped, and the number of dropped events is logged.
+ * Sends audit events to a webhook in batches, without delaying API requests. If the webhook is unavailable
+ * for a long time, new events are dropped, and the number of dropped events is logged.
  */
 export class AuditWebhook implements AuditSink {
   readonly #options: AuditWebhookOptions;

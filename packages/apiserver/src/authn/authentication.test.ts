@@ -65,7 +65,10 @@ const other = generateKeyPairSync('ec', {
   publicKeyEncoding: { type: 'spki', format: 'pem' },
 }).privateKey;
 
-/** Returns a token for an algorithm confusion attack, signed with the *public* key as if it were a shared secret. */
+/**
+ * Returns a token for an algorithm confusion attack, signed with the *public* key as if it were a shared
+ * secret.
+ */
 function confused(): string {
   const part = (value: object) => Buffer.from(JSON.stringify(value)).toString('base64url');
   const payload = {

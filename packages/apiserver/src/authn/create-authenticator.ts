@@ -7,7 +7,10 @@ import { PARTS } from '../optional/parts.ts';
 import { LegacyServiceAccountTokens } from './legacy-token.ts';
 import { ServiceAccountTokens } from './service-account.ts';
 
-/** Creates the authenticator. Client certificates and service account tokens are always supported; `optional/` adds other methods. */
+/**
+ * Creates the authenticator. Client certificates and service account tokens are always supported; `optional/`
+ * adds other methods.
+ */
 export function createAuthenticator(context: Context<ApiServerFlags> & Storage) {
   const { flags, clock } = context;
   const issuers = flags['service-account-issuer'];

@@ -11,7 +11,10 @@ import { Harness, TEST_CONFIG } from '../testing/harness.ts';
 const DAY_MS = 86_400_000;
 const HOUR_SECONDS = 3600;
 
-/** Returns the expected status code. One valid credential is enough, and a request with only invalid ones is never anonymous. */
+/**
+ * Returns the expected status code. One valid credential is enough, and a request with only invalid ones is
+ * never anonymous.
+ */
 function expected(certificate: 'none' | 'right' | 'wrong', token: 'none' | 'right' | 'wrong'): number {
   if (certificate === 'right' || token === 'right') return 201;
   return certificate === 'none' && token === 'none' ? 403 : 401;

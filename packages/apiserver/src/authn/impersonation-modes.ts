@@ -9,13 +9,16 @@ import {
 } from '../core/user.ts';
 
 /**
- * An impersonation mode. Every mode except the legacy one requires two permissions: `impersonate:<mode>` for the impersonated user, and
- * `impersonate-on:<mode>:<verb>` for the requested resource.
+ * An impersonation mode. Every mode except the legacy one requires two permissions: `impersonate:<mode>` for
+ * the impersonated user, and `impersonate-on:<mode>:<verb>` for the requested resource.
  */
 export interface Mode {
   readonly constraint: string | undefined;
   appliesTo(wanted: User, requester: User): boolean;
-  /** Returns the permissions that the requester must have. Throws ApiError 403 for identities that can never be impersonated. */
+  /**
+   * Returns the permissions that the requester must have. Throws ApiError 403 for identities that can never
+   * be impersonated.
+   */
   needs(wanted: User, access: AccessRequest): Iterable<AccessRequest>;
   /** Returns the impersonated user's default groups, which apply if the request specifies no groups. */
   groupsOf(wanted: User): readonly string[];
@@ -35,7 +38,9 @@ function nodeNameOf({ name }: User): string | undefined {
 const hasOnlyName = ({ uid, groups, extra }: User): boolean =>
   uid === undefined && groups.length === 0 && extra === undefined;
 
-/** Returns whether the requester is a service account whose pod runs on the node that it wants to impersonate. */
+/**
+ * Returns whether the requester is a service account whose pod runs on the node that it wants to impersonate.
+ */
 function isNodeOf(wanted: User, requester: User): boolean {
   const nodes = requester.extra?.[NODE_NAME] ?? [];
   return serviceAccountOf(requester) !== undefined && nodes.length === 1 && nodes[0] === nodeNameOf(wanted);
@@ -57,7 +62,10 @@ function constrained(name: string, appliesTo: Mode['appliesTo']): Mode {
   };
 }
 
-/** Rejects identities that can never be impersonated through constrained impersonation, whatever the caller's permissions. */
+/**
+ * Rejects identities that can never be impersonated through constrained impersonation, whatever the caller's
+ * permissions.
+ */
 function rejectDangerous({ resource, name, subresource }: AccessRequest): void {
   const why =
     resource === 'groups' && name === GROUP_MASTERS
@@ -69,8 +77,8 @@ function rejectDangerous({ resource, name, subresource }: AccessRequest): void {
 }
 
 /**
- * The mode in which a pod impersonates the node that it runs on. The required permission does not name the node, so one RBAC rule covers
- * all pods of a DaemonSet.
+ * The mode in which a pod impersonates the node that it runs on. The required permission does not name the
+ * node, so one RBAC rule covers all pods of a DaemonSet.
  */
 const associatedNode: Mode = {
   ...constrained(
@@ -97,7 +105,9 @@ export const MODES: readonly Mode[] = [
   ),
 ];
 
-/** The legacy mode, in which the `impersonate` verb allows every request that the impersonated user may make. */
+/**
+ * The legacy mode, in which the `impersonate` verb allows every request that the impersonated user may make.
+ */
 export const legacyMode: Mode = {
   constraint: undefined,
   appliesTo: () => true,

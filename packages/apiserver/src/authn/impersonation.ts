@@ -25,8 +25,8 @@ export class Impersonation {
   readonly #modes: readonly Mode[];
 
   /**
-   * If `isConstrained` is false, only the legacy `impersonate` verb is checked. That verb lets the caller do anything that the impersonated
-   * user may do.
+   * If `isConstrained` is false, only the legacy `impersonate` verb is checked. That verb lets the caller do
+   * anything that the impersonated user may do.
    */
   constructor(authorizer: Authorizer, { isConstrained }: { readonly isConstrained: boolean }) {
     this.#authorizer = authorizer;
@@ -34,8 +34,8 @@ export class Impersonation {
   }
 
   /**
-   * Authorizes the impersonation and returns the impersonated user, or undefined if there are no impersonation headers. `access` describes
-   * the authenticated user's request. Throws ApiError.
+   * Authorizes the impersonation and returns the impersonated user, or undefined if there are no
+   * impersonation headers. `access` describes the authenticated user's request. Throws ApiError.
    */
   async of(access: AccessRequest, headers: Headers): Promise<Impersonated | undefined> {
     const wanted = wantedUser(headers);
@@ -58,8 +58,8 @@ export class Impersonation {
   }
 
   /**
-   * Checks the permissions that the mode requires, and returns the impersonated user's groups. Throws ApiError 403 for the first missing
-   * permission.
+   * Checks the permissions that the mode requires, and returns the impersonated user's groups. Throws
+   * ApiError 403 for the first missing permission.
    */
   async #check(mode: Mode, wanted: User, access: AccessRequest): Promise<readonly string[]> {
     for (const needed of mode.needs(wanted, access)) {

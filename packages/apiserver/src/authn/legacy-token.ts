@@ -27,11 +27,11 @@ export interface LegacyTokensOptions {
 }
 
 /**
- * Authenticates legacy service account tokens. These do not expire, are signed by the controller manager, and are stored in Secrets of type
- * `kubernetes.io/service-account-token`.
+ * Authenticates legacy service account tokens. These do not expire, are signed by the controller manager, and
+ * are stored in Secrets of type `kubernetes.io/service-account-token`.
  *
- * TOKEN-1: a token is valid as long as its Secret and its service account exist. The Secret must contain the token and the account's uid
- * must match; a matching name is not enough.
+ * TOKEN-1: a token is valid as long as its Secret and its service account exist. The Secret must contain the
+ * token and the account's uid must match; a matching name is not enough.
  */
 export class LegacyServiceAccountTokens implements TokenAuthenticator {
   readonly #options: LegacyTokensOptions;
@@ -86,7 +86,9 @@ export class LegacyServiceAccountTokens implements TokenAuthenticator {
     return { user: { name: user, uid, groups, extra: {} }, audiences: good, warning, annotations };
   }
 
-  /** Labels the Secret with today's date, so that administrators can find the tokens that are no longer used. */
+  /**
+   * Labels the Secret with today's date, so that administrators can find the tokens that are no longer used.
+   */
   async #recordUse(secret: Secret): Promise<void> {
     const { objects, clock } = this.#options;
     const today = rfc3339(clock.now()).slice(0, 10);

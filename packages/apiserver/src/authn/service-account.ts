@@ -56,8 +56,8 @@ const STALE_TOKEN = 'authentication.k8s.io/stale-token';
 /**
  * Tokens of service accounts, signed by the API server and bound to existing objects.
  * Invariants
- *   TOKEN-1  a token becomes invalid when its service account or the pod to which it is bound is deleted, even if that object is recreated
- *            with the same name
+ *   TOKEN-1  a token becomes invalid when its service account or the pod to which it is bound is deleted,
+ *            even if that object is recreated with the same name
  *   TOKEN-2  the algorithm is determined by the key, never by the token
  */
 export class ServiceAccountTokens implements TokenAuthenticator {
@@ -76,8 +76,8 @@ export class ServiceAccountTokens implements TokenAuthenticator {
   }
 
   /**
-   * Issues a token that is valid for `seconds`. `warnAfterSeconds` is the age by which the client should have renewed the token. Callers
-   * pass it only if it is less than `seconds`.
+   * Issues a token that is valid for `seconds`. `warnAfterSeconds` is the age by which the client should have
+   * renewed the token. Callers pass it only if it is less than `seconds`.
    */
   async issue(
     claims: KubernetesClaims,

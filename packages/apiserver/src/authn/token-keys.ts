@@ -32,7 +32,8 @@ function algorithmOf(key: KeyObject): Algorithm {
 }
 
 /**
- * Returns the token's claims if the token was signed by one of the keys and is currently valid. Otherwise returns undefined.
+ * Returns the token's claims if the token was signed by one of the keys and is currently valid. Otherwise
+ * returns undefined.
  *
  * TOKEN-2: the signature algorithm is determined by the key, not by the token.
  */

@@ -17,8 +17,8 @@ interface Policy {
 const READING = new Set(['get', 'list', 'watch']);
 
 /**
- * The ABAC authorizer. `--authorization-policy-file` contains one JSON policy per line, and each policy grants some access (upstream:
- * `abac.authorization.kubernetes.io`).
+ * The ABAC authorizer. `--authorization-policy-file` contains one JSON policy per line, and each policy
+ * grants some access (upstream: `abac.authorization.kubernetes.io`).
  */
 export class Abac implements Authorizer {
   readonly #policies: readonly Policy[];
@@ -56,7 +56,10 @@ export class Abac implements Authorizer {
   }
 }
 
-/** Converts a policy in the old format without `kind` and `spec`, in which an omitted field matches everything. */
+/**
+ * Converts a policy in the old format without `kind` and `spec`, in which an omitted field matches
+ * everything.
+ */
 function fromUnversioned(policy: Policy): Policy {
   const { user, group, namespace, resource } = policy;
   return {

@@ -20,7 +20,10 @@ const WEBHOOK_TIMEOUT_MS = 30_000;
 const PROBES = new Set(['/healthz', '/livez', '/readyz']);
 const PUBLIC_ROLE = 'system:public-info-viewer';
 
-/** Creates the chain of configured authorizers. The chain is replaced when the `--authorization-config` file changes. */
+/**
+ * Creates the chain of configured authorizers. The chain is replaced when the `--authorization-config` file
+ * changes.
+ */
 export function createAuthorizer(
   entries: readonly AuthorizerEntry[],
   context: Context<ApiServerFlags> & Storage,
@@ -55,7 +58,10 @@ export function createAuthorizer(
   return { authorizer, rbac, useAuthorizers };
 }
 
-/** Allows health checks until the role that grants them is in the cache, because probes start before it has been created or loaded. */
+/**
+ * Allows health checks until the role that grants them is in the cache, because probes start before it has
+ * been created or loaded.
+ */
 function withEarlyProbes(rbac: Rbac, lookup: Lookup): Authorizer {
   const isLoaded = () =>
     lookup.get(ClusterRole, PUBLIC_ROLE) !== undefined &&

@@ -10,8 +10,8 @@ import { EVERYTHING, type Rule, uncovered } from './rules.ts';
 /**
  * Users cannot grant more permissions than they have (upstream: `rbac/escalation_check.go`).
  * Invariants
- *   RBAC-1  to write a role, a user must have all of its permissions or the `escalate` verb; to bind a role, all of its permissions
- *           or the `bind` verb
+ *   RBAC-1  to write a role, a user must have all of its permissions or the `escalate` verb; to bind a role,
+ *           all of its permissions or the `bind` verb
  */
 export function escalationGuard(rbac: Rbac, authorizer: Authorizer, lookup: Lookup): AdmissionPlugin {
   return {
@@ -20,8 +20,8 @@ export function escalationGuard(rbac: Rbac, authorizer: Authorizer, lookup: Look
       const { resource, user, object, old, operation, namespace } = attributes;
       if (resource.group !== RBAC_GROUP || object === undefined || operation === 'DELETE') return;
       if (user.groups.includes(GROUP_MASTERS)) return;
-      // Skip the escalation check if only owner references or finalizers change. Label changes still need it, because a label can cause a
-      // role to be aggregated into other roles.
+      // Skip the escalation check if only owner references or finalizers change. Label changes still need it,
+      // because a label can cause a role to be aggregated into other roles.
       if (old !== undefined && changesOnlyOwners(object, old)) return;
       switch (resource.resource) {
         case 'roles':
@@ -29,8 +29,8 @@ export function escalationGuard(rbac: Rbac, authorizer: Authorizer, lookup: Look
           const name = operation === 'CREATE' ? '' : object.metadata.name;
           if (await may('escalate', attributes, resource.resource, name)) return;
           refuse(rbac, attributes, (object as Role).rules ?? []);
-          // Only users with all permissions may write a role with an `aggregationRule`, because it also gains the rules of roles that are
-          // created later.
+          // Only users with all permissions may write a role with an `aggregationRule`, because it also gains
+          // the rules of roles that are created later.
           if (
             (isAggregated(object) || isAggregated(old)) &&
             missingFor(rbac, attributes, EVERYTHING).length > 0
@@ -54,7 +54,8 @@ export function escalationGuard(rbac: Rbac, authorizer: Authorizer, lookup: Look
   };
 
   /**
-   * Throws ApiError 404 if the role does not exist. Otherwise the role could be created later, with permissions that were never checked.
+   * Throws ApiError 404 if the role does not exist. Otherwise the role could be created later, with
+   * permissions that were never checked.
    */
   async function expectRole({ kind, name }: RoleRef, namespace: string): Promise<void> {
     const found = await (kind === 'Role'

@@ -18,11 +18,11 @@ import { NODE_RULES } from './policy/node-rules.ts';
 import { ruleAllows } from './rules.ts';
 
 /**
- * The permissions of kubelets (upstream: `plugin/pkg/auth/authorizer/node`): a fixed list of rules, restricted to objects that belong to
- * the kubelet's node.
+ * The permissions of kubelets (upstream: `plugin/pkg/auth/authorizer/node`): a fixed list of rules,
+ * restricted to objects that belong to the kubelet's node.
  * Invariants
- *   KUBELET-2  a kubelet reads a secret, config map, claim or token only when a pod bound to its node refers to it,
- *              and it reads only its own node's pods
+ *   KUBELET-2  a kubelet reads a secret, config map, claim or token only when a pod bound to its node refers
+ *              to it, and it reads only its own node's pods
  */
 export class NodeAuthorizer implements Authorizer {
   readonly #lookup: Lookup;
@@ -67,8 +67,8 @@ export class NodeAuthorizer implements Authorizer {
   }
 
   /**
-   * Always returns an empty list of rules. If the user is a kubelet, the list is marked as incomplete, because a kubelet's permissions
-   * depend on the pods on its node.
+   * Always returns an empty list of rules. If the user is a kubelet, the list is marked as incomplete,
+   * because a kubelet's permissions depend on the pods on its node.
    */
   listRules(user: User): ListedRules {
     const isNode = nodeOf(user) !== undefined;
@@ -133,7 +133,10 @@ export class NodeAuthorizer implements Authorizer {
       : allowedIfRelated(false, node);
   }
 
-  /** A kubelet may access its own node's ResourceSlices. A create request has no name in its path, so NodeRestriction checks the body. */
+  /**
+   * A kubelet may access its own node's ResourceSlices. A create request has no name in its path, so
+   * NodeRestriction checks the body.
+   */
   #resourceSlices({ verb, name, subresource, selector }: AccessRequest, node: string): Decision {
     if (subresource !== '') return refused('cannot access subresources of this type');
     if (verb === 'create') return allowed;
@@ -146,8 +149,8 @@ export class NodeAuthorizer implements Authorizer {
   }
 
   /**
-   * A kubelet may only read the pods on its node. Writes are restricted by the NodeRestriction admission plugin, which can inspect the
-   * object.
+   * A kubelet may only read the pods on its node. Writes are restricted by the NodeRestriction admission
+   * plugin, which can inspect the object.
    */
   #pods(request: AccessRequest, node: string): Decision {
     const { verb, name, namespace, subresource } = request;
@@ -163,8 +166,8 @@ export class NodeAuthorizer implements Authorizer {
 }
 
 /**
- * A kubelet may only list or watch PodCertificateRequests with a field selector for its node. NodeRestriction checks the body of a create
- * request.
+ * A kubelet may only list or watch PodCertificateRequests with a field selector for its node. NodeRestriction
+ * checks the body of a create request.
  */
 function ownCertificateRequests({ verb, subresource, selector }: AccessRequest, node: string): Decision {
   if (subresource !== '') return refused('cannot access subresources of this type');
@@ -197,8 +200,8 @@ function ownLease(request: AccessRequest, node: string): Decision {
 }
 
 /**
- * Allows access only to the object that has the same name as the node. Create requests are allowed here, because their path contains no
- * name. The NodeRestriction admission plugin checks the name in their body.
+ * Allows access only to the object that has the same name as the node. Create requests are allowed here,
+ * because their path contains no name. The NodeRestriction admission plugin checks the name in their body.
  */
 function ownObject(
   { verb, name, subresource }: AccessRequest,
@@ -225,7 +228,10 @@ function resourceClaimsOf({ spec, status }: Pod): Set<string | undefined> {
   return new Set([...claims.map(({ resourceClaimName }) => resourceClaimName), extended]);
 }
 
-/** Returns the Secrets, as `namespace/name`, that a kubelet needs to mount a PersistentVolume. Those of the CSI controller are left out. */
+/**
+ * Returns the Secrets, as `namespace/name`, that a kubelet needs to mount a PersistentVolume. Those of the
+ * CSI controller are left out.
+ */
 function mountSecretsOf({ spec }: PersistentVolume): string[] {
   const { csi, azureFile, claimRef } = spec;
   const references: (

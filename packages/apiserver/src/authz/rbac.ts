@@ -86,7 +86,10 @@ export class Rbac implements Authorizer {
     return { rules: [...this.rulesFor(user, namespace)].flatMap(({ rules }) => rules) };
   }
 
-  /** Yields all of the user's rules that apply in the namespace. If `namespace` is empty, yields only the cluster-wide rules. */
+  /**
+   * Yields all of the user's rules that apply in the namespace. If `namespace` is empty, yields only the
+   * cluster-wide rules.
+   */
   *rulesFor(user: User, namespace: string): Generator<BoundRules> {
     const { clusterRoleBindings, roleBindings } = this.#caches;
     for (const key of userKeys(user)) {
@@ -116,8 +119,8 @@ export class Rbac implements Authorizer {
   }
 
   /**
-   * Returns the role's own rules plus the rules of every ClusterRole that its aggregation selectors match. The result is correct even
-   * before the aggregation controller has updated the role.
+   * Returns the role's own rules plus the rules of every ClusterRole that its aggregation selectors match.
+   * The result is correct even before the aggregation controller has updated the role.
    */
   #aggregate(role: ClusterRole): readonly Rule[] {
     const { clusterRoles } = this.#caches;
@@ -134,7 +137,8 @@ export class Rbac implements Authorizer {
 }
 
 /**
- * Collects the rules of an aggregated role recursively, because aggregation can be nested: `admin` includes `edit`, which includes `view`.
+ * Collects the rules of an aggregated role recursively, because aggregation can be nested: `admin` includes
+ * `edit`, which includes `view`.
  */
 function aggregatedRules(
   role: ClusterRole,

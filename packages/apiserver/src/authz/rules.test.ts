@@ -107,7 +107,8 @@ test(`RBAC-1 if rule set A covers B, A allows every request that B allows (seed 
   let covered = 0;
   for (let i = 0; i < CASES; i++) {
     const held = rules(random);
-    // In half of the cases, derive `wanted` from `held`, because `held` would hardly ever cover completely random rules.
+    // In half of the cases, derive `wanted` from `held`, because `held` would hardly ever cover completely
+    // random rules.
     const wanted = random.float() < 0.5 ? [{ ...(held[0] ?? rule(random)), verbs: ['get'] }] : rules(random);
     if (uncovered(held, wanted).length > 0) continue;
     covered++;

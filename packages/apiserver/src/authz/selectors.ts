@@ -1,4 +1,7 @@
-/** Converts field and label selectors between the text in a list request and the requirements in an access review. */
+/**
+ * Converts field and label selectors between the text in a list request and the requirements in an access
+ * review.
+ */
 import type { FieldSelectorAttributes, LabelSelectorAttributes, ResourceAttributes } from '@kubelab/api';
 import {
   FieldMatcher,
@@ -11,8 +14,8 @@ import { attempt } from '@kubelab/component-base';
 import type { AccessRequest } from '../contracts/authorizer.ts';
 
 /**
- * Formats an access review's field selector as text, omitting unsupported requirements. Omitting them is safe: the selector then matches
- * more objects, so the user needs at least the same permissions.
+ * Formats an access review's field selector as text, omitting unsupported requirements. Omitting them is
+ * safe: the selector then matches more objects, so the user needs at least the same permissions.
  */
 export function fieldSelectorText(selector: FieldSelectorAttributes | undefined): string | undefined {
   if (selector?.rawSelector) return selector.rawSelector;
@@ -67,8 +70,8 @@ export function selectorAttributes({
 }
 
 /**
- * Returns the requirements that `read` parses from a selector, or an empty list if the selector is invalid. The request's handler rejects
- * an invalid selector later.
+ * Returns the requirements that `read` parses from a selector, or an empty list if the selector is invalid.
+ * The request's handler rejects an invalid selector later.
  */
 function requirementsOf<T>(read: () => T[]): T[] {
   return attempt(read) ?? [];

@@ -14,7 +14,10 @@ const STATUS: Readonly<Record<string, object>> = {
   silent: {},
 };
 
-/** Starts an API server that asks the webhook. Returns a function that gives the status code of a user's request. */
+/**
+ * Starts an API server that asks the webhook. Returns a function that gives the status code of a user's
+ * request.
+ */
 async function start(t: TestContext, flagsFor: (kubeconfig: string) => TestFlags) {
   const server = createServer((request, response) => {
     void json(request).then((review) => {

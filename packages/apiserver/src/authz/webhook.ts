@@ -81,8 +81,8 @@ export class WebhookAuthorizer implements Authorizer {
   }
 
   /**
-   * Evaluates the match conditions. Returns false if any condition is false. Otherwise returns true if all of them could be evaluated, and
-   * undefined if one failed.
+   * Evaluates the match conditions. Returns false if any condition is false. Otherwise returns true if all of
+   * them could be evaluated, and undefined if one failed.
    */
   #matches(spec: SubjectAccessReview['spec']): boolean | undefined {
     const request = fromJson(spec);

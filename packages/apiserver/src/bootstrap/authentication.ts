@@ -10,8 +10,9 @@ export interface Authorities {
 }
 
 /**
- * Returns the ConfigMap that tells aggregated API servers which CAs and headers to trust. Each API server adds its own settings to those of
- * the others, so an old CA stays trusted during a rotation, until it expires.
+ * Returns the ConfigMap that tells aggregated API servers which CAs and headers to trust. Each API server
+ * adds its own settings to those of the others, so an old CA stays trusted during a rotation, until it
+ * expires.
  */
 export function wantedAuthentication(
   { clientCa, frontProxyCa }: Authorities,

@@ -52,7 +52,10 @@ export function wantedNamespace(name: string): Wanted {
   return wanted(Namespace, named(Namespace, name));
 }
 
-/** Returns the default ServiceCIDR. An existing one keeps its ranges, but it gets a second one when the cluster becomes dual-stack. */
+/**
+ * Returns the default ServiceCIDR. An existing one keeps its ranges, but it gets a second one when the
+ * cluster becomes dual-stack.
+ */
 export function wantedServiceCidr({ flags, clock }: Context<ApiServerFlags>): Wanted {
   const ready = {
     type: 'Ready',

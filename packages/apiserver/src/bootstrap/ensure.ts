@@ -5,12 +5,15 @@ import { rfc3339 } from '@kubelab/component-base';
 import { served } from '../objects/lookup.ts';
 import type { RelatedKeys, Objects } from '../objects/objects.ts';
 
-/** The number of objects to create per transaction. It keeps a transaction within etcd's limit of 128 operations. */
+/**
+ * The number of objects to create per transaction. It keeps a transaction within etcd's limit of 128
+ * operations.
+ */
 const TXN_OBJECTS_MAX = 60;
 
 /**
- * An object that must exist. If it already exists, `complete` receives the stored object and returns it with the missing parts added.
- * `complete` returns undefined if nothing is missing.
+ * An object that must exist. If it already exists, `complete` receives the stored object and returns it with
+ * the missing parts added. `complete` returns undefined if nothing is missing.
  */
 export interface Wanted<T extends KubeObject = KubeObject> {
   readonly resource: ServedResource;
@@ -19,8 +22,8 @@ export interface Wanted<T extends KubeObject = KubeObject> {
 }
 
 /**
- * Creates a `Wanted`, and checks at compile time that `object` and `complete` have the same type. The `Wanted[]` type cannot enforce this,
- * because such a list contains different kinds.
+ * Creates a `Wanted`, and checks at compile time that `object` and `complete` have the same type. The
+ * `Wanted[]` type cannot enforce this, because such a list contains different kinds.
  */
 export function wanted<T extends KubeObject>(
   type: ResourceType,
@@ -32,7 +35,8 @@ export function wanted<T extends KubeObject>(
 }
 
 /**
- * Creates the missing objects in batched transactions, and adds missing parts to existing ones. Other servers may do this concurrently.
+ * Creates the missing objects in batched transactions, and adds missing parts to existing ones. Other servers
+ * may do this concurrently.
  */
 export async function ensureAll(objects: Objects, list: readonly Wanted[]): Promise<void> {
   for (;;) {
@@ -54,8 +58,8 @@ export async function ensureAll(objects: Objects, list: readonly Wanted[]): Prom
 }
 
 /**
- * Creates an object if it does not exist. Also creates the etcd keys that reserve its unique values, such as a cluster IP. Throws
- * AlreadyExists or ClaimTakenError.
+ * Creates an object if it does not exist. Also creates the etcd keys that reserve its unique values, such as
+ * a cluster IP. Throws AlreadyExists or ClaimTakenError.
  */
 export async function ensureOne<T extends KubeObject>(
   objects: Objects,
@@ -95,7 +99,8 @@ export function prepared<T extends KubeObject>(
   fresh.metadata.creationTimestamp = rfc3339(objects.clock.now());
   applyDefaults(resource, fresh);
   prepareForCreate(resource, fresh);
-  // Restore the status that `prepareForCreate` cleared. Unlike users' objects, bootstrap objects may be created with a status.
+  // Restore the status that `prepareForCreate` cleared. Unlike users' objects, bootstrap objects may be
+  // created with a status.
   if ('status' in object) Object.assign(fresh, { status: structuredClone(object.status) });
   return fresh;
 }

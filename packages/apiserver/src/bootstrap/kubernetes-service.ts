@@ -42,9 +42,9 @@ export interface MasterServiceOptions {
 }
 
 /**
- * Maintains the `default/kubernetes` Service, whose endpoints are all running API servers. Each server holds a leased etcd key, and derives
- * the endpoints from the keys that exist (upstream: the lease endpoint reconciler). A server deletes its key when it stops. If it crashes,
- * the key expires with its lease.
+ * Maintains the `default/kubernetes` Service, whose endpoints are all running API servers. Each server holds
+ * a leased etcd key, and derives the endpoints from the keys that exist (upstream: the lease endpoint
+ * reconciler). A server deletes its key when it stops. If it crashes, the key expires with its lease.
  */
 export class MasterService {
   readonly #options: MasterServiceOptions;
@@ -55,15 +55,18 @@ export class MasterService {
     this.#options = options;
   }
 
-  /** Creates the Service and the default ServiceCIDR whenever they are missing, and keeps the endpoints up to date. */
+  /**
+   * Creates the Service and the default ServiceCIDR whenever they are missing, and keeps the endpoints up to
+   * date.
+   */
   async start(): Promise<void> {
     this.#isRunning = true;
     await this.#reconcileForever();
   }
 
   async stop(): Promise<void> {
-    // If this server never started, do not delete its lease key in etcd. The start may have failed because the port was in use, and then
-    // the key belongs to the server that has the port.
+    // If this server never started, do not delete its lease key in etcd. The start may have failed because
+    // the port was in use, and then the key belongs to the server that has the port.
     if (!this.#isRunning) return;
     this.#isRunning = false;
     this.#timer?.cancel();
@@ -133,7 +136,8 @@ export class MasterService {
 
   async #alive(): Promise<string[]> {
     const found = await this.#options.store.range({ key: MASTER_LEASES, rangeEnd: prefixEnd(MASTER_LEASES) });
-    // Skip keys that upstream's API servers wrote. Those keys contain no port, and remain for a few seconds after their server stops.
+    // Skip keys that upstream's API servers wrote. Those keys contain no port, and remain for a few seconds
+    // after their server stops.
     const own = found.kvs.filter(({ value }) => !hasEnvelope(value));
     return own.map((kv) => kv.key.slice(MASTER_LEASES.length)).toSorted();
   }
@@ -152,8 +156,9 @@ export class MasterService {
       subsets: byPort.map(({ addresses, ports }) => ({ addresses: addresses.map((ip) => ({ ip })), ports })),
     };
     await this.#write(Endpoints, endpoints);
-    // An EndpointSlice has a single port list for all its endpoints, so list only the API servers that use the first port. The ports differ
-    // only if the servers share an address, for example when they are processes on one machine.
+    // An EndpointSlice has a single port list for all its endpoints, so list only the API servers that use
+    // the first port. The ports differ only if the servers share an address, for example when they are
+    // processes on one machine.
     const first = byPort[0];
     const slice: EndpointSlice = {
       kind: 'EndpointSlice',
@@ -206,8 +211,8 @@ function meta(labels: Record<string, string>): KubeObject['metadata'] {
 }
 
 /**
- * Returns `--advertise-address` if it is set. Otherwise returns `--bind-address`, unless that is `0.0.0.0` or `::`. The last fallback is
- * the machine's first non-loopback address.
+ * Returns `--advertise-address` if it is set. Otherwise returns `--bind-address`, unless that is `0.0.0.0` or
+ * `::`. The last fallback is the machine's first non-loopback address.
  */
 export function advertiseAddress(flags: ApiServerFlags): string {
   const configured = flags['advertise-address'];

@@ -24,8 +24,9 @@ type RoleLike = KubeObject & { rules?: PolicyRule[] | null; aggregationRule?: un
 type BindingLike = KubeObject & { roleRef: RoleRef; subjects?: Subject[] };
 
 /**
- * Returns the bootstrap roles and bindings. When one of them already exists in the cluster, bootstrapping adds its missing rules or
- * subjects and removes nothing. `discovery` is the stored binding `system:discovery`.
+ * Returns the bootstrap roles and bindings. When one of them already exists in the cluster, bootstrapping
+ * adds its missing rules or subjects and removes nothing. `discovery` is the stored binding
+ * `system:discovery`.
  */
 export function wantedPolicy(discovery: ClusterRoleBinding | undefined): Wanted[] {
   const list: Wanted[] = [];
@@ -47,7 +48,10 @@ export function wantedPolicy(discovery: ClusterRoleBinding | undefined): Wanted[
   return list;
 }
 
-/** The binding was split off from `system:discovery`, so it inherits any restrictions that an administrator has made there. */
+/**
+ * The binding was split off from `system:discovery`, so it inherits any restrictions that an administrator
+ * has made there.
+ */
 function likeDiscovery(bound: BindingLike, discovery: ClusterRoleBinding | undefined): BindingLike {
   if (discovery === undefined) return bound;
   const { labels, annotations } = discovery.metadata;

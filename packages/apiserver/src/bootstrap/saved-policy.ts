@@ -6,7 +6,10 @@ import type { Objects } from '../objects/objects.ts';
 import { prepared } from './ensure.ts';
 import { wantedPolicy } from './policy.ts';
 
-/** Returns each built-in object by its etcd key. `find` returns the stored one, which is used if it is complete. */
+/**
+ * Returns each built-in object by its etcd key. `find` returns the stored one, which is used if it is
+ * complete.
+ */
 export function reconciledPolicy(
   find: (key: string) => KubeObject | undefined,
   deps: Pick<Objects, 'clock' | 'random'>,

@@ -6,13 +6,15 @@ import { parseWithoutNulls, withNulls } from './nulls.ts';
 export type WatchEventType = 'ADDED' | 'MODIFIED' | 'DELETED';
 
 /**
- * One version of one object. Its JSON text is stored inside its watch frame, so that watch events need no copy:
+ * One version of one object. Its JSON text is stored inside its watch frame, so that watch events need no
+ * copy:
  *
  *   {"type":"MODIFIED","object":{"kind":"Pod","metadata":{"resourceVersion":"7","name":"web",…}}}\n
  *                               └─────────────────────────── bytes ────────────────────────────┘
  *
- * Managed fields are stored separately: only `whole` and `wholeFrame` include them. The frame, the parsed object and its copies do not.
- * The parsed object is shared and therefore read-only; code that changes it needs a `copy`.
+ * Managed fields are stored separately: only `whole` and `wholeFrame` include them. The frame, the parsed
+ * object and its copies do not. The parsed object is shared and therefore read-only; code that changes it
+ * needs a `copy`.
  */
 export class CacheEntry {
   /** `namespace/name`, or `name`. */
@@ -44,7 +46,8 @@ export class CacheEntry {
   }
 
   /**
-   * Creates an entry from a stored value, which does not contain the resourceVersion. Throws SyntaxError if the value is not a JSON object.
+   * Creates an entry from a stored value, which does not contain the resourceVersion. Throws SyntaxError if
+   * the value is not a JSON object.
    */
   static fromStored(key: string, revision: number, stored: Uint8Array, type: WatchEventType): CacheEntry {
     const head = HEADS[type];
@@ -87,8 +90,8 @@ export class CacheEntry {
   }
 
   /**
-   * Like `wholeBytes`, but starts at the `metadata` key, because list items have no kind or apiVersion. `typeLength` is the length of
-   * `{"kind":"Pod","apiVersion":"v1",`.
+   * Like `wholeBytes`, but starts at the `metadata` key, because list items have no kind or apiVersion.
+   * `typeLength` is the length of `{"kind":"Pod","apiVersion":"v1",`.
    */
   untypedBytes(typeLength: number): readonly Buffer[] {
     const head = HEADS[this.#frameType].length;
@@ -124,7 +127,10 @@ export class CacheEntry {
     return object;
   }
 
-  /** Returns a mutable copy of the object without managed fields. If the copy is written back, the stored managed fields are preserved. */
+  /**
+   * Returns a mutable copy of the object without managed fields. If the copy is written back, the stored
+   * managed fields are preserved.
+   */
   copy(): KubeObject {
     return parseWithoutNulls(this.bytes.toString());
   }
@@ -148,7 +154,10 @@ export class CacheEntry {
     return this.#managed === undefined ? this.frame(type) : frameOf(type, this.wholeBytes);
   }
 
-  /** Returns the same object with a later revision. A watcher gets this entry when the object is deleted or stops matching its selector. */
+  /**
+   * Returns the same object with a later revision. A watcher gets this entry when the object is deleted or
+   * stops matching its selector.
+   */
   atRevision(revision: number, type: WatchEventType): CacheEntry {
     const frame = frameOf(type, replaceRevision(this.bytes, revision));
     const grown = frame.length - HEADS[type].length - TAIL.length - this.bytes.length;
@@ -157,15 +166,18 @@ export class CacheEntry {
   }
 
   /**
-   * Returns the object's labels. Selectors scan all objects, so the entry caches only the labels and selectable fields. It does not keep
-   * the parsed object, which is several times as large as its JSON text.
+   * Returns the object's labels. Selectors scan all objects, so the entry caches only the labels and
+   * selectable fields. It does not keep the parsed object, which is several times as large as its JSON text.
    */
   get labels(): Readonly<Record<string, string>> {
     this.#labels ??= (this.#object ?? this.copy()).metadata.labels ?? {};
     return this.#labels;
   }
 
-  /** Returns the values of the selectable fields, which depend on the API version. The result for the most recent API version is cached. */
+  /**
+   * Returns the values of the selectable fields, which depend on the API version. The result for the most
+   * recent API version is cached.
+   */
   fields(
     apiVersion: string,
     compute: (object: KubeObject) => Record<string, string>,
@@ -199,7 +211,10 @@ export class CacheEntry {
 
 interface ManagedText {
   readonly list: Buffer;
-  /** The position in `bytes` at which the managed fields are inserted. It always follows another metadata field. */
+  /**
+   * The position in `bytes` at which the managed fields are inserted. It always follows another metadata
+   * field.
+   */
   readonly at: number;
 }
 
@@ -218,7 +233,10 @@ function frameOf(type: WatchEventType, parts: readonly Uint8Array[]): Buffer {
   return joined([HEADS[type], ...parts, TAIL]);
 }
 
-/** Concatenates the parts into an unpooled buffer, because a buffer from Node's pool would keep the whole pool in memory. */
+/**
+ * Concatenates the parts into an unpooled buffer, because a buffer from Node's pool would keep the whole pool
+ * in memory.
+ */
 function joined(parts: readonly Uint8Array[]): Buffer {
   let length = 0;
   for (const part of parts) length += part.length;
@@ -234,7 +252,10 @@ function filled(buffer: Buffer, parts: readonly Uint8Array[]): Buffer {
   return buffer;
 }
 
-/** A reusable buffer for temporary JSON text, which avoids most allocations. The next call to `forNow` overwrites it. */
+/**
+ * A reusable buffer for temporary JSON text, which avoids most allocations. The next call to `forNow`
+ * overwrites it.
+ */
 const scratch = Buffer.allocUnsafeSlow(64 * 1024);
 
 function forNow(parts: readonly Uint8Array[]): Buffer {
@@ -250,14 +271,14 @@ function owned(text: Buffer): Buffer {
 const METADATA = Buffer.from('"metadata":{');
 const VERSION_KEY = Buffer.from('"resourceVersion":"');
 /**
- * How many bytes of a stored object are searched for `metadata`. Normally only kind and apiVersion precede it. Objects written by other
- * programs may need the slow path in `rewritten`.
+ * How many bytes of a stored object are searched for `metadata`. Normally only kind and apiVersion precede
+ * it. Objects written by other programs may need the slow path in `rewritten`.
  */
 const METADATA_WITHIN_BYTES = 256;
 
 /**
- * Returns the stored JSON with `"resourceVersion":"N",` inserted as the first metadata field. In a dry run the object is never stored, so
- * its revision is 0 and no resourceVersion is inserted.
+ * Returns the stored JSON with `"resourceVersion":"N",` inserted as the first metadata field. In a dry run
+ * the object is never stored, so its revision is 0 and no resourceVersion is inserted.
  */
 export function spliceRevision(stored: Uint8Array, revision: number): Uint8Array[] {
   if (revision === 0) return [stored];
@@ -274,8 +295,8 @@ export function spliceRevision(stored: Uint8Array, revision: number): Uint8Array
 }
 
 /**
- * Reports whether `kind` and `apiVersion` are the only fields before the offset `metadataAt`. If so, the `metadata` key at that offset is
- * the top-level one, not a nested one.
+ * Reports whether `kind` and `apiVersion` are the only fields before the offset `metadataAt`. If so, the
+ * `metadata` key at that offset is the top-level one, not a nested one.
  */
 function isPlainHead(head: Buffer, metadataAt: number): boolean {
   const text = head.toString('latin1', 0, metadataAt);
@@ -302,8 +323,9 @@ function replaceRevision(bytes: Buffer, revision: number): Uint8Array[] {
 }
 
 /**
- * Serializes an object for etcd. Writes kind, apiVersion and metadata first (see `spliceRevision`), and omits the resourceVersion, which
- * etcd assigns. If the object has no `managedFields`, the managed fields of `before` are preserved; an empty list removes them.
+ * Serializes an object for etcd. Writes kind, apiVersion and metadata first (see `spliceRevision`), and omits
+ * the resourceVersion, which etcd assigns. If the object has no `managedFields`, the managed fields of
+ * `before` are preserved; an empty list removes them.
  */
 export function encodeForStore(object: KubeObject, before?: CacheEntry): Buffer {
   const { kind, apiVersion, metadata, ...rest } = withNulls(object);

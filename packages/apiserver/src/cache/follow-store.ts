@@ -16,9 +16,10 @@ export interface FollowHandlers extends Omit<StoreWatchHandlers, 'onConnected'> 
 }
 
 /**
- * Watches etcd, and notices when its data is replaced, for example by a snapshot or another data directory. Revisions alone do not show
- * that, because the new data may have a higher one. So after each connection, events wait until etcd has confirmed the last write that we
- * saw: the same key, revision and value. `newest` is the last write before `request.startRevision`.
+ * Watches etcd, and notices when its data is replaced, for example by a snapshot or another data directory.
+ * Revisions alone do not show that, because the new data may have a higher one. So after each connection,
+ * events wait until etcd has confirmed the last write that we saw: the same key, revision and value. `newest`
+ * is the last write before `request.startRevision`.
  */
 export function followStore(
   { store, clock }: { readonly store: Store; readonly clock: Clock },
@@ -74,7 +75,10 @@ export function followStore(
     }
   }
 
-  /** If etcd has compacted the write's revision, looks for it at the last revision that we saw. Returns false if that is gone too. */
+  /**
+   * If etcd has compacted the write's revision, looks for it at the last revision that we saw. Returns false
+   * if that is gone too.
+   */
   async function isStored({ key, modRevision, value }: KeyValue, connection: number): Promise<boolean> {
     for (let at = modRevision; ;) {
       try {

@@ -15,8 +15,9 @@ export class NotFreshError extends Error {
 }
 
 /**
- * Makes reads from the cache linearizable. After a request arrives, the reader fetches etcd's current revision and waits for the cache to
- * reach it. Readers in the same turn of the event loop share one request to etcd.
+ * Makes reads from the cache linearizable. After a request arrives, the reader fetches etcd's current
+ * revision and waits for the cache to reach it. Readers in the same turn of the event loop share one request
+ * to etcd.
  */
 export class Freshness {
   readonly #cache: WatchCache;
@@ -26,7 +27,10 @@ export class Freshness {
     this.#cache = cache;
   }
 
-  /** Resolves once the cache contains everything that was acknowledged before this call. Throws NotFreshError or StoreError. */
+  /**
+   * Resolves once the cache contains everything that was acknowledged before this call. Throws NotFreshError
+   * or StoreError.
+   */
   async upToDate(): Promise<void> {
     if (!this.#cache.isSynced) throw new NotFreshError('not-synced');
     const revision = await this.#storeRevision();

@@ -1,6 +1,9 @@
 import type { CacheEntry } from './entry.ts';
 
-/** One change to an object. `entry` is the state after the change; for a deletion it is the last state, with the deletion's revision. */
+/**
+ * One change to an object. `entry` is the state after the change; for a deletion it is the last state, with
+ * the deletion's revision.
+ */
 export interface CacheEvent {
   readonly type: 'put' | 'delete';
   readonly revision: number;
@@ -14,8 +17,8 @@ export interface CacheEvent {
 
 const EVENTS_MAX = 4096;
 /**
- * The age limit for events. Older events are dropped while the history has more than `EVENTS_MIN` events. Newer ones are only dropped if it
- * exceeds `EVENTS_MAX`.
+ * The age limit for events. Older events are dropped while the history has more than `EVENTS_MIN` events.
+ * Newer ones are only dropped if it exceeds `EVENTS_MAX`.
  */
 export const KEEP_MS = 5 * 60_000;
 export const EVENTS_MIN = 64;
@@ -27,7 +30,10 @@ export class History {
   #first = 0;
   #floor: number;
 
-  /** `floor` is the oldest revision from which a watch can start. The history contains every change after that revision. */
+  /**
+   * `floor` is the oldest revision from which a watch can start. The history contains every change after that
+   * revision.
+   */
   constructor(floor: number) {
     this.#floor = floor;
   }

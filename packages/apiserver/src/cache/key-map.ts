@@ -9,7 +9,10 @@ interface Prefix {
 
 /** Finds the cache for a store key: `/registry/pods/default/web` → pods, `default/web`. */
 export class KeyMap {
-  /** Keyed by the first segment after `/registry/`. `services` has two prefixes (`services/specs/`, `services/endpoints/`). */
+  /**
+   * Keyed by the first segment after `/registry/`. `services` has two prefixes (`services/specs/`,
+   * `services/endpoints/`).
+   */
   readonly #bySegment = new Map<string, Prefix[]>();
 
   add(prefix: string, cache: ResourceCache): void {

@@ -1,6 +1,7 @@
 /**
- * Finds `metadata.managedFields` in an object's JSON text. Managed fields make up half of a pod's size and are seldom read, so the cache
- * stores them separately and only adds them for readers that need the complete object.
+ * Finds `metadata.managedFields` in an object's JSON text. Managed fields make up half of a pod's size and
+ * are seldom read, so the cache stores them separately and only adds them for readers that need the complete
+ * object.
  */
 const KEY = Buffer.from('"managedFields":[');
 const METADATA = Buffer.from('"metadata":{');

@@ -1,6 +1,6 @@
 /**
- * Writes `null` for the unset fields that Go serializes as `null`, because scripts and generated clients expect that. The nulls appear in
- * the stored JSON and therefore in responses, but never in parsed objects.
+ * Writes `null` for the unset fields that Go serializes as `null`, because scripts and generated clients
+ * expect that. The nulls appear in the stored JSON and therefore in responses, but never in parsed objects.
  */
 import type { KubeObject } from '@kubelab/api';
 import { parseExactJson } from '@kubelab/api/server';
@@ -8,8 +8,8 @@ import { parseExactJson } from '@kubelab/api/server';
 type Fields = Record<string, unknown>;
 
 /**
- * A tree of field names, in which `true` marks a field that is written as `null`. If a field holds a list, its subtree applies to each
- * element.
+ * A tree of field names, in which `true` marks a field that is written as `null`. If a field holds a list,
+ * its subtree applies to each element.
  */
 interface Places {
   readonly [field: string]: true | Places;
@@ -29,7 +29,10 @@ const PLACES: Readonly<Record<string, Places>> = {
   'discovery.k8s.io/v1 EndpointSlice': { endpoints: true, ports: true },
 };
 
-/** Returns the object with `null` in the unset fields that Go serializes as `null`. Does not modify its argument. */
+/**
+ * Returns the object with `null` in the unset fields that Go serializes as `null`. Does not modify its
+ * argument.
+ */
 export function withNulls(object: KubeObject): KubeObject {
   const places = PLACES[`${object.apiVersion} ${object.kind}`];
   return places === undefined ? object : (filled(object, places) as KubeObject);

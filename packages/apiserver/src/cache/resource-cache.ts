@@ -36,7 +36,9 @@ export class ResourceCache {
     this.#log = log;
   }
 
-  /** Increases with each change, so that values derived from an earlier version can be recognized as outdated. */
+  /**
+   * Increases with each change, so that values derived from an earlier version can be recognized as outdated.
+   */
   get version(): number {
     return this.#version;
   }
@@ -75,8 +77,8 @@ export class ResourceCache {
   }
 
   /**
-   * Returns the state at `revision` of each key that has changed since then, which is undefined for a new key.
-   * Returns undefined if the history cannot tell.
+   * Returns the state at `revision` of each key that has changed since then, which is undefined for a new
+   * key. Returns undefined if the history cannot tell.
    */
   changedSince(revision: number): ReadonlyMap<string, CacheEntry | undefined> | undefined {
     const events = this.#history.since(revision);
@@ -108,7 +110,10 @@ export class ResourceCache {
     return found;
   }
 
-  /** Replaces the cache's contents with a full list read at `revision`. Open watches are closed, and the history is dropped. */
+  /**
+   * Replaces the cache's contents with a full list read at `revision`. Open watches are closed, and the
+   * history is dropped.
+   */
   reset(entries: readonly CacheEntry[], revision: number): void {
     this.closeWatchers('expired');
     this.#version++;
@@ -128,8 +133,8 @@ export class ResourceCache {
   }
 
   /**
-   * Marks a key's value as unreadable, without sending a deletion event. Open watches are closed, and reads fail with `reason` until the
-   * value is readable again.
+   * Marks a key's value as unreadable, without sending a deletion event. Open watches are closed, and reads
+   * fail with `reason` until the value is readable again.
    */
   putUnreadable(key: string, reason: string): void {
     const previous = this.#entries.get(key);
@@ -144,7 +149,9 @@ export class ResourceCache {
     this.closeWatchers('expired');
   }
 
-  /** Returns the reason why a value under `prefix` cannot be read, or undefined if all values are readable. */
+  /**
+   * Returns the reason why a value under `prefix` cannot be read, or undefined if all values are readable.
+   */
   unreadableUnder(prefix: string): string | undefined {
     for (const [key, reason] of this.#unreadable) if (key.startsWith(prefix)) return reason;
     return undefined;
@@ -155,8 +162,8 @@ export class ResourceCache {
   }
 
   /**
-   * Returns the entry for a value that this server has just written. The watch event for the write reuses this entry, so that the value is
-   * parsed only once.
+   * Returns the entry for a value that this server has just written. The watch event for the write reuses
+   * this entry, so that the value is parsed only once.
    */
   written(key: string, revision: number, value: Uint8Array, type: WatchEventType): CacheEntry {
     const entry = CacheEntry.fromStored(key, revision, value, type);
@@ -189,7 +196,10 @@ export class ResourceCache {
     this.#publish({ type: 'delete', revision, entry, previous, topics: this.#removeFromIndexes(key), atMs });
   }
 
-  /** Starts a watch for changes after `revision`. Returns undefined if the history no longer goes back that far. */
+  /**
+   * Starts a watch for changes after `revision`. Returns undefined if the history no longer goes back that
+   * far.
+   */
   watchFrom(
     revision: number,
     filter: WatchFilter,
@@ -198,8 +208,8 @@ export class ResourceCache {
     const missed = this.#history.since(revision);
     if (missed === undefined) return undefined;
     const watcher = this.#open({ filter, afterRevision: revision, initial: [], ...options });
-    // Skip events whose index values (`topics`) do not match the watch. This is cheaper than evaluating the watch's selectors, which
-    // requires parsing each old object version again.
+    // Skip events whose index values (`topics`) do not match the watch. This is cheaper than evaluating the
+    // watch's selectors, which requires parsing each old object version again.
     const topic = filter.indexed && topicOf(filter.indexed.index, filter.indexed.value);
     for (const event of missed)
       if (topic === undefined || event.topics?.includes(topic) === true)
@@ -207,7 +217,10 @@ export class ResourceCache {
     return watcher;
   }
 
-  /** Starts a watch that first sends an ADDED event for each existing object, as of the cache's current revision. */
+  /**
+   * Starts a watch that first sends an ADDED event for each existing object, as of the cache's current
+   * revision.
+   */
   watchFromNow(
     revision: number,
     filter: WatchFilter,
@@ -225,7 +238,10 @@ export class ResourceCache {
     for (const watcher of this.#watchers) watcher.bookmark(revision);
   }
 
-  /** Drops old events from the history. Otherwise a resource that no longer changes would keep its last few thousand events forever. */
+  /**
+   * Drops old events from the history. Otherwise a resource that no longer changes would keep its last few
+   * thousand events forever.
+   */
   trimHistory(nowMs: number): void {
     this.#history.trim(nowMs);
   }
@@ -282,14 +298,18 @@ export class ResourceCache {
     }
   }
 
-  /** Adds the entry to all indexes and returns its topics. A topic combines an index name with one of the entry's values for that index. */
+  /**
+   * Adds the entry to all indexes and returns its topics. A topic combines an index name with one of the
+   * entry's values for that index.
+   */
   #addToIndexes(entry: CacheEntry): readonly string[] {
     const topics: string[] = [];
     for (const [name, values] of this.#indexFunctions)
       for (const value of contain(this.#log, 'indexing', () => values(entry.object)) ?? [])
         topics.push(topicOf(name, value));
     for (const topic of topics) addTo(this.#keysByTopic, topic, entry.key);
-    // Store a copy of the array. The original has spare capacity from growing, which takes up most of its memory.
+    // Store a copy of the array. The original has spare capacity from growing, which takes up most of its
+    // memory.
     if (topics.length > 0) this.#topicsByKey.set(entry.key, topics.slice());
     return topics;
   }
@@ -303,7 +323,10 @@ export class ResourceCache {
   }
 }
 
-/** Returns the most selective topic that all objects of the watch have. A watch by label also gets `ANY_LABEL`. */
+/**
+ * Returns the most selective topic that all objects of the watch have. A watch by label also gets
+ * `ANY_LABEL`.
+ */
 function topicsOfWatch({ key, indexed, label, keyPrefix }: WatchFilter): string[] {
   if (key !== undefined) return [topicOf(KEY, key)];
   if (indexed !== undefined) return [topicOf(indexed.index, indexed.value)];

@@ -1,4 +1,6 @@
-/** Keeps keys sorted, so that the keys of a namespace are contiguous and paginated lists have a stable order. */
+/**
+ * Keeps keys sorted, so that the keys of a namespace are contiguous and paginated lists have a stable order.
+ */
 export class SortedKeys {
   #keys: string[] = [];
 

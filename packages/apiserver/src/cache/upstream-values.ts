@@ -1,4 +1,7 @@
-/** Reads the values that Kubernetes' own API server has stored: protobuf for most kinds, and otherwise JSON that ends with a newline. */
+/**
+ * Reads the values that Kubernetes' own API server has stored: protobuf for most kinds, and otherwise JSON
+ * that ends with a newline.
+ */
 import type { KubeObject } from '@kubelab/api';
 import {
   applyDefaults,
@@ -23,14 +26,18 @@ export function hasEnvelope(value: Uint8Array): boolean {
   return value[0] === 0x6b && value[1] === 0x38 && value[2] === 0x73;
 }
 
-/** Converts a value to this server's storage format. If the value cannot be read, the result's `unreadable` field contains the reason. */
+/**
+ * Converts a value to this server's storage format. If the value cannot be read, the result's `unreadable`
+ * field contains the reason.
+ */
 export function inOwnForm(kv: KeyValue): KeyValue {
   const { key, value } = kv;
   if (!hasEnvelope(value) && value.at(-1) !== NEWLINE && !isOldDefinition(kv)) return kv;
   try {
     return { ...kv, value: encodeForStore(canonical(fromOldDefinition(decoded(Buffer.from(value))))) };
   } catch (error) {
-    // A value without the `k8s` prefix that fails to decode is not an API object. Return it unchanged; the cache skips it.
+    // A value without the `k8s` prefix that fails to decode is not an API object. Return it unchanged; the
+    // cache skips it.
     if (!hasEnvelope(value)) return kv;
     return {
       ...kv,
@@ -55,7 +62,8 @@ function decoded(value: Buffer): KubeObject {
 }
 
 /**
- * Normalizes an object of a built-in kind: removes nulls and Go's zero values, sets defaults, and converts it to kubelab's storage version.
+ * Normalizes an object of a built-in kind: removes nulls and Go's zero values, sets defaults, and converts it
+ * to kubelab's storage version.
  */
 function canonical(object: KubeObject): KubeObject {
   const resource = kindFor(object.apiVersion ?? '', object.kind ?? '');
@@ -78,8 +86,8 @@ interface OldDefinitionSpec extends OldVersion {
 }
 
 /**
- * Converts a v1beta1 CRD to v1, because upstream still stores CRDs as v1beta1. In v1beta1, fields that are the same for all of the CRD's
- * versions are at the top level of the spec.
+ * Converts a v1beta1 CRD to v1, because upstream still stores CRDs as v1beta1. In v1beta1, fields that are
+ * the same for all of the CRD's versions are at the top level of the spec.
  */
 function fromOldDefinition(object: KubeObject): KubeObject {
   if (object.apiVersion !== OLD_DEFINITIONS) return object;

@@ -40,8 +40,8 @@ const PAGE_KEYS = 500;
 const RELOAD_PAUSE_MS = 500;
 const BOOKMARK_EVERY_MS = 30_000;
 /**
- * If a reader has waited this long for the cache, the cache requests a progress notification from etcd. It repeats the request every
- * `PROGRESS_EVERY_MS`.
+ * If a reader has waited this long for the cache, the cache requests a progress notification from etcd. It
+ * repeats the request every `PROGRESS_EVERY_MS`.
  */
 const PROGRESS_AFTER_MS = 4;
 const PROGRESS_EVERY_MS = 100;
@@ -76,7 +76,10 @@ export class WatchCache {
     this.#log = deps.log;
   }
 
-  /** Adds a cache for the keys with a prefix, such as `/registry/pods/`. Existing objects are moved from `#rest` into it immediately. */
+  /**
+   * Adds a cache for the keys with a prefix, such as `/registry/pods/`. Existing objects are moved from
+   * `#rest` into it immediately.
+   */
   add(prefix: string): ResourceCache {
     const cache = new ResourceCache(this.#log);
     this.#keys.add(prefix, cache);
@@ -167,7 +170,10 @@ export class WatchCache {
     return [...this.#caches].reduce((sum, cache) => sum + cache.watcherCount, 0);
   }
 
-  /** Returns etcd's current revision. If it has decreased, etcd was restored from a snapshot, and the cache is reloaded. */
+  /**
+   * Returns etcd's current revision. If it has decreased, etcd was restored from a snapshot, and the cache is
+   * reloaded.
+   */
   async storeRevision(): Promise<number> {
     const before = this.#revision;
     const { revision } = await this.#store.range({ key: PROBE_KEY, countOnly: true });
@@ -191,8 +197,8 @@ export class WatchCache {
   }
 
   /**
-   * Returns whether the revision is newer than etcd's current revision. A client can only have such a revision if etcd was restored from a
-   * snapshot and this server did not notice the restore.
+   * Returns whether the revision is newer than etcd's current revision. A client can only have such a
+   * revision if etcd was restored from a snapshot and this server did not notice the restore.
    */
   async isAheadOfStore(revision: number): Promise<boolean> {
     if (revision <= this.#revision) return false;
@@ -254,8 +260,8 @@ export class WatchCache {
   }
 
   /**
-   * Stores a key that has no cache in `#rest`. Copies the value, because it is a slice of a larger response that would otherwise stay in
-   * memory.
+   * Stores a key that has no cache in `#rest`. Copies the value, because it is a slice of a larger response
+   * that would otherwise stay in memory.
    */
   #leave(kv: KeyValue): void {
     this.#rest.set(kv.key, { ...kv, value: Uint8Array.from(kv.value) });
@@ -322,7 +328,9 @@ export class WatchCache {
     at?.cache.putUnreadable(at.key, unreadable ?? '');
   }
 
-  /** Parses a stored value. If it is not an API object, another program wrote it, so it is logged and skipped. */
+  /**
+   * Parses a stored value. If it is not an API object, another program wrote it, so it is logged and skipped.
+   */
   #parse<T>(storeKey: string, read: () => T): T | undefined {
     try {
       return read();

@@ -53,12 +53,16 @@ export class RefusedWatch implements EventSource {
 }
 
 export interface WatchFilter {
-  /** A namespace's key prefix such as `default/`, or an empty string. It is checked before the selectors, because that is cheaper. */
+  /**
+   * A namespace's key prefix such as `default/`, or an empty string. It is checked before the selectors,
+   * because that is cheaper.
+   */
   readonly keyPrefix: string;
   /** The complete key, if the watch is for one object. */
   readonly key?: string | undefined;
   /**
-   * Set if the watch selects a single value of an index, such as one `spec.nodeName`. The cache uses the index to skip all other objects.
+   * Set if the watch selects a single value of an index, such as one `spec.nodeName`. The cache uses the
+   * index to skip all other objects.
    */
   readonly indexed?: { readonly index: string; readonly value: string } | undefined;
   /** A label that every selected object has, as `key=value`. The cache skips changes of other objects. */
@@ -67,15 +71,15 @@ export interface WatchFilter {
 }
 
 /**
- * The maximum number of events that are buffered for a slow reader. If it is exceeded, the watch is closed, and the client resumes from its
- * last resourceVersion.
+ * The maximum number of events that are buffered for a slow reader. If it is exceeded, the watch is closed,
+ * and the client resumes from its last resourceVersion.
  */
 export const WATCH_BUFFER_EVENTS_MAX = 2000;
 const BATCH_EVENTS_MAX = 500;
 
 /**
- * An open watch. The cache queues events, and the listener reads them in batches at its own pace. Changes up to `#after` are ignored,
- * because they are already part of the watch's initial state.
+ * An open watch. The cache queues events, and the listener reads them in batches at its own pace. Changes up
+ * to `#after` are ignored, because they are already part of the watch's initial state.
  */
 export class Watcher implements EventSource {
   readonly wantsBookmarks: boolean;
@@ -94,7 +98,10 @@ export class Watcher implements EventSource {
     readonly afterRevision: number;
     readonly initial: readonly CacheEntry[];
     readonly wantsBookmarks: boolean;
-    /** If set, a bookmark with this revision is sent after the initial objects, to mark the end of the initial events. */
+    /**
+     * If set, a bookmark with this revision is sent after the initial objects, to mark the end of the initial
+     * events.
+     */
     readonly initialEventsEndAt?: number | undefined;
     readonly onClose: (watcher: Watcher) => void;
   }) {
@@ -123,7 +130,8 @@ export class Watcher implements EventSource {
 
   bookmark(revision: number): void {
     if (this.#ended !== undefined || !this.wantsBookmarks || revision < this.#after) return;
-    // Only send a bookmark if no events are queued, because the client assumes that it has seen everything up to the bookmark's version.
+    // Only send a bookmark if no events are queued, because the client assumes that it has seen everything up
+    // to the bookmark's version.
     if (this.#queue.length > 0 || this.#initial.length > 0) return;
     this.#push({ type: 'BOOKMARK', revision, initialEventsEnd: false });
   }
@@ -176,8 +184,8 @@ export class Watcher implements EventSource {
 }
 
 /**
- * One change to an object, as it is dispatched to watches. All watches that see the change as the same event type share one event object,
- * so it is encoded only once.
+ * One change to an object, as it is dispatched to watches. All watches that see the change as the same event
+ * type share one event object, so it is encoded only once.
  */
 export class Change {
   readonly revision: number;
@@ -196,8 +204,9 @@ export class Change {
   }
 
   /**
-   * Returns the event that a watch with this filter receives, if any. If the object starts matching the filter, the event is ADDED. If it
-   * stops matching, the event is DELETED and contains the last state that matched.
+   * Returns the event that a watch with this filter receives, if any. If the object starts matching the
+   * filter, the event is ADDED. If it stops matching, the event is DELETED and contains the last state that
+   * matched.
    */
   seenBy(filter: Pick<WatchFilter, 'matches'>): OutEvent | undefined {
     const { entry, revision } = this;

@@ -26,7 +26,10 @@ export interface Attributes {
   readonly name: string;
   /** The request verb, as passed to authorizers. */
   readonly verb: string;
-  /** The object to be stored (or the body of the subresource, or the options of a connection). Plugins may change it. Absent for DELETE. */
+  /**
+   * The object to be stored (or the body of the subresource, or the options of a connection). Plugins may
+   * change it. Absent for DELETE.
+   */
   readonly object: KubeObject | undefined;
   /** The query of the request. */
   readonly query: URLSearchParams;
@@ -49,29 +52,34 @@ export interface Attributes {
 }
 
 /**
- * Changes to other objects that must accompany a write. They are stored in the same transaction as the write, so that they happen exactly
- * once.
+ * Changes to other objects that must accompany a write. They are stored in the same transaction as the write,
+ * so that they happen exactly once.
  */
 export interface Charge {
   readonly amend: readonly Amendment[];
-  /** Called when the write has completed or failed, so that other writes that are waiting for it can continue. */
+  /**
+   * Called when the write has completed or failed, so that other writes that are waiting for it can continue.
+   */
   settle(): void;
 }
 
 /**
- * An admission plugin. `admit` may mutate the object, and `validate` receives the final object. Either can reject the write by throwing an
- * ApiError.
+ * An admission plugin. `admit` may mutate the object, and `validate` receives the final object. Either can
+ * reject the write by throwing an ApiError.
  */
 export interface AdmissionPlugin {
   /** Upstream's name, which `--enable-admission-plugins` uses. */
   readonly name: string;
   admit?(attributes: Attributes, round: Round): Promise<void> | void;
   validate?(attributes: Attributes): Promise<void> | void;
-  /** Only for guards: returns the fields that the user may not update. They are reported together with the validation errors. */
+  /**
+   * Only for guards: returns the fields that the user may not update. They are reported together with the
+   * validation errors.
+   */
   forbiddenFields?(attributes: Attributes): Promise<readonly FieldError[]>;
   /**
-   * Returns extra changes, such as quota usage, to store in the write's transaction. Called after all validation, and again if one of those
-   * keys was modified concurrently.
+   * Returns extra changes, such as quota usage, to store in the write's transaction. Called after all
+   * validation, and again if one of those keys was modified concurrently.
    */
   charge?(attributes: Attributes): Promise<Charge | undefined>;
 }
@@ -108,7 +116,10 @@ export class Admission {
     attributes.timeLimit.check();
   }
 
-  /** Returns the extra changes to store in the write's transaction. Only the ResourceQuota plugin produces any. */
+  /**
+   * Returns the extra changes to store in the write's transaction. Only the ResourceQuota plugin produces
+   * any.
+   */
   async charge(attributes: Attributes): Promise<Charge | undefined> {
     for (const plugin of this.#charging) {
       const charge = await plugin.charge?.(attributes);
@@ -128,7 +139,10 @@ export function isCoreObject(attributes: Attributes, plural: string): boolean {
   return isCore(attributes, plural) && attributes.subresource === '';
 }
 
-/** Returns the pod that the request creates or updates. Returns undefined for other resources and for subresources. */
+/**
+ * Returns the pod that the request creates or updates. Returns undefined for other resources and for
+ * subresources.
+ */
 export function writtenPod(attributes: Attributes): Pod | undefined {
   return isCoreObject(attributes, 'pods') ? (attributes.object as Pod | undefined) : undefined;
 }
@@ -138,7 +152,10 @@ export function refused(attributes: Attributes, why: string, causes?: StatusCaus
   return errors.forbidden(attributes.resource, shownName(attributes), why, causes);
 }
 
-/** Returns the object name to use in messages, falling back to `generateName` if the name has not been generated yet. */
+/**
+ * Returns the object name to use in messages, falling back to `generateName` if the name has not been
+ * generated yet.
+ */
 export function shownName({ name, object }: Attributes): string {
   return name || object?.metadata?.name || object?.metadata?.generateName || 'Unknown';
 }

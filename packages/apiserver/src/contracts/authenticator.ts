@@ -26,8 +26,8 @@ export interface TokenAuthenticator {
 export interface FoundToken {
   readonly user: User;
   /**
-   * Those of the requested audiences that the token is valid for. Undefined if the token has no audiences of its own, which makes it valid
-   * only for the API server.
+   * Those of the requested audiences that the token is valid for. Undefined if the token has no audiences of
+   * its own, which makes it valid only for the API server.
    */
   readonly audiences: readonly string[] | undefined;
   /** A warning for the client that sent the token. */
@@ -41,10 +41,15 @@ export interface AuthenticatedToken extends FoundToken {
   readonly audiences: readonly string[];
 }
 
-/** Specifies which requests without credentials are treated as anonymous. Other requests without credentials are rejected. */
+/**
+ * Specifies which requests without credentials are treated as anonymous. Other requests without credentials
+ * are rejected.
+ */
 export interface AnonymousRule {
   readonly enabled: boolean;
-  /** Limits anonymous access to these paths. If no paths are listed, anonymous access is allowed on all paths. */
+  /**
+   * Limits anonymous access to these paths. If no paths are listed, anonymous access is allowed on all paths.
+   */
   readonly conditions?: readonly { readonly path: string }[];
 }
 
@@ -52,7 +57,10 @@ export interface AnonymousRule {
 export interface FrontProxy {
   /** The PEM-encoded CA that signs the proxy's client certificate. */
   readonly ca: string;
-  /** Returns the user from the proxy's headers, or undefined if the request is not from the proxy or specifies no user. */
+  /**
+   * Returns the user from the proxy's headers, or undefined if the request is not from the proxy or specifies
+   * no user.
+   */
   userOf(request: Pick<ApiRequest, 'peer' | 'headers' | 'valuesOf'>): User | undefined;
 }
 
@@ -102,8 +110,8 @@ export class Authenticator {
   }
 
   /**
-   * Authenticates a token. Returns undefined unless it is valid for at least one of `audiences`, which default to the API server's
-   * audiences.
+   * Authenticates a token. Returns undefined unless it is valid for at least one of `audiences`, which
+   * default to the API server's audiences.
    */
   async token(token: string, audiences: readonly string[]): Promise<AuthenticatedToken | undefined> {
     const wanted = audiences.length === 0 ? this.audiences : audiences;
@@ -119,7 +127,10 @@ export class Authenticator {
 
 export const CREDENTIAL_ID = 'authentication.kubernetes.io/credential-id';
 
-/** Derives the user from the certificate's subject: CN is the name, and each O a group. The chain was verified in the handshake. */
+/**
+ * Derives the user from the certificate's subject: CN is the name, and each O a group. The chain was verified
+ * in the handshake.
+ */
 export function userOfCertificate(certificate: ClientCertificate, nowMs: number): User {
   const { commonName, organizations, uid, fingerprint, notAfterMs } = certificate;
   if (commonName === '' || nowMs > notAfterMs) throw errors.unauthorized();

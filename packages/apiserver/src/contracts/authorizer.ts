@@ -21,7 +21,10 @@ export interface Decision {
 
 export interface Authorizer {
   authorize(request: AccessRequest): Promise<Decision> | Decision;
-  /** Lists what the user may do in the namespace, as far as this authorizer knows. Authorizers without this method add no rules. */
+  /**
+   * Lists what the user may do in the namespace, as far as this authorizer knows. Authorizers without this
+   * method add no rules.
+   */
   listRules?(user: User, namespace: string): ListedRules;
 }
 
@@ -32,11 +35,11 @@ export interface ListedRules {
 }
 
 /**
- * Calls each authorizer in turn until one allows the request. If none does, the request is forbidden, and the error includes each
- * authorizer's reason. Members of `system:masters` may do anything.
+ * Calls each authorizer in turn until one allows the request. If none does, the request is forbidden, and the
+ * error includes each authorizer's reason. Members of `system:masters` may do anything.
  *
- * A role binding may have just been created through another API server. So before a request is denied, the caches are synced with etcd
- * once. If the caches changed, the request is checked again.
+ * A role binding may have just been created through another API server. So before a request is denied, the
+ * caches are synced with etcd once. If the caches changed, the request is checked again.
  */
 export class UnionAuthorizer implements Authorizer {
   #authorizers: readonly Authorizer[];
@@ -81,8 +84,8 @@ export class UnionAuthorizer implements Authorizer {
 }
 
 /**
- * Builds an additional permission check that the server makes while handling a request. The group defaults to the core group, and the
- * namespace and name default to empty.
+ * Builds an additional permission check that the server makes while handling a request. The group defaults to
+ * the core group, and the namespace and name default to empty.
  */
 export function permission(
   user: User,

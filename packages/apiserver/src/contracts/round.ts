@@ -1,9 +1,9 @@
 import type { KubeObject } from '@kubelab/api';
 
 /**
- * One pass through the mutating plugins. If a webhook or policy changed the object in the first pass, all plugins run a second and final
- * time. An individual webhook or policy is only called again if it has `reinvocationPolicy: IfNeeded` and the object changed after its
- * call.
+ * One pass through the mutating plugins. If a webhook or policy changed the object in the first pass, all
+ * plugins run a second and final time. An individual webhook or policy is only called again if it has
+ * `reinvocationPolicy: IfNeeded` and the object changed after its call.
  */
 export class Round {
   isSecond = false;
@@ -28,8 +28,8 @@ export class Round {
 }
 
 /**
- * Decides which webhooks or policies are reinvoked in the second pass: those with `reinvocationPolicy: IfNeeded`, if the object changed
- * after their call.
+ * Decides which webhooks or policies are reinvoked in the second pass: those with
+ * `reinvocationPolicy: IfNeeded`, if the object changed after their call.
  */
 export class Repeats {
   readonly #round: Round;
@@ -42,7 +42,10 @@ export class Repeats {
     this.#round = round;
   }
 
-  /** Called before the first webhook or policy of a pass. Other plugins may have changed the object since the previous pass. */
+  /**
+   * Called before the first webhook or policy of a pass. Other plugins may have changed the object since the
+   * previous pass.
+   */
   begin(object: KubeObject | undefined): void {
     if (this.#round.isSecond && this.#called.size > 0 && this.#last !== JSON.stringify(object))
       this.#moveToDue();

@@ -4,16 +4,25 @@ import { attempt } from '@kubelab/component-base';
 /** Marks a list that continues at the latest revision, because its original revision was compacted. */
 export const NEWEST_REVISION = -1;
 
-/** The contents of a continue token: the revision at which a list is read, and the key at which its next page starts. */
+/**
+ * The contents of a continue token: the revision at which a list is read, and the key at which its next page
+ * starts.
+ */
 export interface ContinueToken {
   readonly revision: number;
   /** The first key (`namespace/name`) of the next page. */
   readonly start: string;
-  /** The time at which the list's first page was read. Missing in the token with which a client continues an expired list. */
+  /**
+   * The time at which the list's first page was read. Missing in the token with which a client continues an
+   * expired list.
+   */
   readonly sinceMs?: number | undefined;
 }
 
-/** The lifetime of a continue token, equal to Kubernetes' default. It applies even if etcd keeps a longer history for `kubelab record`. */
+/**
+ * The lifetime of a continue token, equal to Kubernetes' default. It applies even if etcd keeps a longer
+ * history for `kubelab record`.
+ */
 export const CONTINUE_TTL_MS = 300_000;
 
 const KEY_LENGTH_MAX = 1024;

@@ -1,7 +1,10 @@
 import { type FieldError, invalid } from '@kubelab/api';
 import { type CelType, CompileError, type Environment, type Program } from '@kubelab/cel';
 
-/** Yields the errors of a CEL expression. If `kinds` is not empty, the expression's result type must be one of them. */
+/**
+ * Yields the errors of a CEL expression. If `kinds` is not empty, the expression's result type must be one of
+ * them.
+ */
 export function* expressionProblems(
   source: string,
   at: string,

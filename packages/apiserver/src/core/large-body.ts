@@ -1,6 +1,6 @@
 /**
- * A large list response, held as many small parts that contain each object's JSON. The parts are joined while they are sent. Allocating one
- * buffer for the whole body would take longer than the rest of the request.
+ * A large list response, held as many small parts that contain each object's JSON. The parts are joined while
+ * they are sent. Allocating one buffer for the whole body would take longer than the rest of the request.
  */
 export class LargeBody {
   readonly length: number;
@@ -13,7 +13,10 @@ export class LargeBody {
     this.length = length;
   }
 
-  /** Yields the body in chunks of this size; the last may be shorter. The chunks share one buffer, so each is only valid until the next. */
+  /**
+   * Yields the body in chunks of this size; the last may be shorter. The chunks share one buffer, so each is
+   * only valid until the next.
+   */
   *pieces(pieceBytes: number): Iterable<Uint8Array> {
     const piece = Buffer.allocUnsafeSlow(Math.min(pieceBytes, this.length));
     let at = 0;
@@ -39,7 +42,10 @@ export class LargeBody {
 
 const ONE_PIECE_BYTES_MAX = 64 * 1024;
 
-/** Builds a response body from its parts. Concatenates them immediately if the body is small, and otherwise returns a LargeBody. */
+/**
+ * Builds a response body from its parts. Concatenates them immediately if the body is small, and otherwise
+ * returns a LargeBody.
+ */
 export function bodyOfParts(parts: readonly Uint8Array[]): Buffer | LargeBody {
   const body = new LargeBody(parts);
   return body.length <= ONE_PIECE_BYTES_MAX ? body.whole() : body;

@@ -5,7 +5,10 @@ import { decodeContinue } from './continue-token.ts';
 export interface ListOptions {
   readonly labelSelector: string;
   readonly fieldSelector: string;
-  /** Which revision to read: the latest, any, one that is not older than a given revision, or an exact revision. */
+  /**
+   * Which revision to read: the latest, any, one that is not older than a given revision, or an exact
+   * revision.
+   */
   readonly version: VersionRule;
   /** 0 for no limit. */
   readonly limit: number;
@@ -39,7 +42,10 @@ export function listOptions(query: URLSearchParams, verb: 'list' | 'watch'): Lis
   };
 }
 
-/** Parses the resourceVersion of a get request: `0` means any version, and `N` means a version that is not older than N. */
+/**
+ * Parses the resourceVersion of a get request: `0` means any version, and `N` means a version that is not
+ * older than N.
+ */
 export function versionOfGet(query: URLSearchParams): VersionRule {
   return fromText(query.get('resourceVersion') ?? '');
 }
@@ -62,7 +68,8 @@ function versionRule(query: URLSearchParams, verb: 'list' | 'watch', isPage: boo
     throw errors.badRequest('specifying resource version is not allowed when using continue');
   }
   const rule = fromText(text);
-  // All pages of a list must come from the same revision, so a paginated request for a given version uses exactly that version.
+  // All pages of a list must come from the same revision, so a paginated request for a given version uses
+  // exactly that version.
   return rule.type === 'not-older' && isPage ? { type: 'exact', revision: rule.revision } : rule;
 }
 

@@ -1,4 +1,7 @@
-/** The result of content negotiation. `format` is the encoding, and `as` selects the whole object, a Table or only the metadata. */
+/**
+ * The result of content negotiation. `format` is the encoding, and `as` selects the whole object, a Table or
+ * only the metadata.
+ */
 export interface Negotiated {
   readonly format: 'json' | 'yaml' | 'protobuf';
   readonly as: 'object' | 'table' | 'metadata';
@@ -21,8 +24,8 @@ const ACCEPT_TYPES_MAX = 32;
 /** The formats that a resource supports. */
 export interface Forms {
   /**
-   * Whether objects of this kind can be encoded as protobuf. Custom resources support protobuf only in metadata-only responses. Tables are
-   * never encoded as protobuf.
+   * Whether objects of this kind can be encoded as protobuf. Custom resources support protobuf only in
+   * metadata-only responses. Tables are never encoded as protobuf.
    */
   readonly hasMessages: boolean;
   /** Whether the resource has a table form. Reviews and bindings, which can only be created, do not. */
@@ -31,7 +34,10 @@ export interface Forms {
 
 const EVERY_FORM: Forms = { hasMessages: true, hasTable: true };
 
-/** Returns the supported format that the client prefers. Returns undefined if there is none, which results in a 406 response. */
+/**
+ * Returns the supported format that the client prefers. Returns undefined if there is none, which results in
+ * a 406 response.
+ */
 export function negotiate(accept: string | undefined, forms = EVERY_FORM): Negotiated | undefined {
   if (accept === undefined || accept.trim() === '') return JSON_OBJECT;
   for (const clause of acceptedClauses(accept)) {
@@ -42,8 +48,8 @@ export function negotiate(accept: string | undefined, forms = EVERY_FORM): Negot
 }
 
 /**
- * Returns the media types in an `Accept` header, sorted by descending `q` and then with specific types before wildcards. Types with `q=0`
- * are omitted.
+ * Returns the media types in an `Accept` header, sorted by descending `q` and then with specific types before
+ * wildcards. Types with `q=0` are omitted.
  */
 export function acceptedClauses(accept: string): MediaType[] {
   const weightOf = ({ params: { q = '1' } }: MediaType) => (Number.isNaN(Number(q)) ? 1 : Number(q));

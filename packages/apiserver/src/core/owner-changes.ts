@@ -1,8 +1,8 @@
 import { type KubeObject, semanticEqual } from '@kubelab/api';
 
 /**
- * Returns whether the objects differ only in ownerReferences and finalizers. The garbage collector must be able to change these two fields
- * even if it may not change the rest of the object.
+ * Returns whether the objects differ only in ownerReferences and finalizers. The garbage collector must be
+ * able to change these two fields even if it may not change the rest of the object.
  */
 export function changesOnlyOwners(object: KubeObject, old: KubeObject): boolean {
   const { ownerReferences, finalizers, managedFields, resourceVersion } = old.metadata;

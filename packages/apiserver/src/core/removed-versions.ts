@@ -1,9 +1,9 @@
 import type { RequestInfo } from './request-info.ts';
 
 /**
- * Removed API versions that old tutorials and manifests still use. Requests for them receive upstream's 404, plus a warning with the
- * replacement version. kubectl never sees the warning, because it finds out from discovery that the version does not exist and sends no
- * request.
+ * Removed API versions that old tutorials and manifests still use. Requests for them receive upstream's 404,
+ * plus a warning with the replacement version. kubectl never sees the warning, because it finds out from
+ * discovery that the version does not exist and sends no request.
  */
 const REMOVED: Readonly<Record<string, readonly [since: string, successor: string, resources: string]>> = {
   'admissionregistration.k8s.io/v1beta1': [

@@ -12,7 +12,10 @@ import { attempt } from '@kubelab/component-base';
 export interface RequestInfo {
   readonly isResource: boolean;
   readonly path: string;
-  /** get, list, watch, create, update, patch, delete or deletecollection. For paths without a resource, it is the method in lower case. */
+  /**
+   * get, list, watch, create, update, patch, delete or deletecollection. For paths without a resource, it is
+   * the method in lower case.
+   */
   readonly verb: string;
   readonly group: string;
   readonly version: string;
@@ -34,7 +37,9 @@ const VERB_OF_METHOD: Readonly<Record<string, string>> = {
   DELETE: 'delete',
 };
 
-/** Subresources of a namespace itself. Any other name after `/namespaces/x/` is a resource in that namespace. */
+/**
+ * Subresources of a namespace itself. Any other name after `/namespaces/x/` is a resource in that namespace.
+ */
 const NAMESPACE_SUBRESOURCES = new Set(['status', 'finalize']);
 const PATH_SEGMENTS_MAX = 64;
 
@@ -100,7 +105,10 @@ function collectionVerb(verb: string, query: URLSearchParams): string {
   return verb;
 }
 
-/** Returns the name from a `metadata.name=x` field selector, so that such a list is authorized like a get of that object. */
+/**
+ * Returns the name from a `metadata.name=x` field selector, so that such a list is authorized like a get of
+ * that object.
+ */
 function nameFromSelector(verb: string, query: URLSearchParams): string {
   if (verb !== 'list' && verb !== 'watch' && verb !== 'deletecollection') return '';
   const selector = query.get('fieldSelector') ?? '';
@@ -121,7 +129,10 @@ function splitPath(path: string): string[] {
 
 const LONG_RUNNING = new Set(['exec', 'attach', 'portforward', 'log', 'proxy']);
 
-/** Returns whether the request is long-running. Such requests use no flow control seats and ignore `?timeout=`. */
+/**
+ * Returns whether the request is long-running. Such requests use no flow control seats and ignore
+ * `?timeout=`.
+ */
 export function isLongRunning({ verb, subresource }: RequestInfo): boolean {
   return verb === 'watch' || LONG_RUNNING.has(subresource);
 }

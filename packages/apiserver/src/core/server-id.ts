@@ -4,7 +4,10 @@ const BASE32 = 'abcdefghijklmnopqrstuvwxyz234567';
 
 export const hashOf = (text: string): string => `sha256:${createHash('sha256').update(text).digest('hex')}`;
 
-/** Returns the label `apiserver_id_hash`. Upstream's ID is half of a hash of the host name and the program name, in base 32. */
+/**
+ * Returns the label `apiserver_id_hash`. Upstream's ID is half of a hash of the host name and the program
+ * name, in base 32.
+ */
 export function serverIdHash(host: string): string {
   const hash = createHash('sha256');
   for (const part of [host, 'kube-apiserver']) hash.update(Buffer.of(0, part.length)).update(part);

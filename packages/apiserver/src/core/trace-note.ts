@@ -2,12 +2,15 @@ import { type Cause, TRACE_LIMITS, type TraceNote, type Work } from '@kubelab/ap
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** The latest accepted time, in the year 2255. A later time, converted to microseconds, would not fit exactly in a JavaScript number. */
+/**
+ * The latest accepted time, in the year 2255. A later time, converted to microseconds, would not fit exactly
+ * in a JavaScript number.
+ */
 const TIME_MS_MAX = 9e12;
 
 /**
- * Reads a trace note, the content of a `Kubelab-Trace` header. Keeps only known fields and truncates them to their limits. Returns
- * undefined for an invalid note. TRACE-2: a note can never make a request fail.
+ * Reads a trace note, the content of a `Kubelab-Trace` header. Keeps only known fields and truncates them to
+ * their limits. Returns undefined for an invalid note. TRACE-2: a note can never make a request fail.
  */
 export function noteOf(value: unknown): TraceNote | undefined {
   const { by, causes, work, node, service } = fieldsOf(value);

@@ -1,11 +1,14 @@
-/** The known fields of a configuration file. `true` accepts any value, and an array describes a list of objects. */
+/**
+ * The known fields of a configuration file. `true` accepts any value, and an array describes a list of
+ * objects.
+ */
 export interface Shape {
   readonly [field: string]: true | Shape | readonly [Shape];
 }
 
 /**
- * Throws an Error if the configuration has the wrong kind or has unknown fields. As in Kubernetes' strict decoding, the error lists all
- * unknown fields.
+ * Throws an Error if the configuration has the wrong kind or has unknown fields. As in Kubernetes' strict
+ * decoding, the error lists all unknown fields.
  */
 export function checkConfiguration(
   value: { apiVersion?: string; kind?: string },

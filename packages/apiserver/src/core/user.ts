@@ -51,7 +51,10 @@ export function serviceAccountOf(
   return namespace && name && rest.length === 0 ? { namespace, name } : undefined;
 }
 
-/** Returns the node name if the user is a kubelet, which requires both the `system:nodes` group and the `system:node:` name prefix. */
+/**
+ * Returns the node name if the user is a kubelet, which requires both the `system:nodes` group and the
+ * `system:node:` name prefix.
+ */
 export function nodeOf(user: User): string | undefined {
   if (!user.groups.includes(GROUP_NODES) || !user.name.startsWith(NODE_PREFIX)) return undefined;
   const node = user.name.slice(NODE_PREFIX.length);

@@ -1,4 +1,7 @@
-/** A CRD in a Kubernetes-owned group must state in an annotation whether the Kubernetes project has approved it. */
+/**
+ * A CRD in a Kubernetes-owned group must state in an annotation whether the Kubernetes project has approved
+ * it.
+ */
 import type { CustomResourceDefinition } from '@kubelab/api';
 
 export const APPROVAL_ANNOTATION = 'api-approved.kubernetes.io';

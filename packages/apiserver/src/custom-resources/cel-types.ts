@@ -1,4 +1,7 @@
-/** Derives CEL types from a schema. For cost estimation, each type has a maximum size, based on what fits into a request. */
+/**
+ * Derives CEL types from a schema. For cost estimation, each type has a maximum size, based on what fits into
+ * a request.
+ */
 import {
   BOOL,
   BYTES,
@@ -32,7 +35,10 @@ const RESOURCE: Schema = {
 
 const known = new WeakMap<Schema, CelType | null>();
 
-/** Returns the CEL type for a schema. Returns undefined if the type is unknown, in which case expressions cannot access the value. */
+/**
+ * Returns the CEL type for a schema. Returns undefined if the type is unknown, in which case expressions
+ * cannot access the value.
+ */
 export function celTypeOf(schema: Schema, isResource = isEmbedded(schema)): CelType | undefined {
   const found = known.get(schema);
   if (found !== undefined) return found ?? undefined;
@@ -74,7 +80,8 @@ function makeType(schema: Schema, isResource: boolean): CelType | undefined {
       const type = celTypeOf(values);
       if (type === undefined) return undefined;
       const elementsMax = schema.maxProperties ?? Math.floor(TEXT_BYTES_MAX / ((type.bytesMin ?? 0) + 6));
-      // Upstream's cost estimate treats a map's keys as empty strings, because a schema cannot limit their length.
+      // Upstream's cost estimate treats a map's keys as empty strings, because a schema cannot limit their
+      // length.
       return { ...mapOf({ ...STRING, elementsMax: 0 }, type), elementsMax, bytesMin: 2, nullable };
     }
     default:
@@ -116,12 +123,14 @@ function describesNames(schema: Schema): boolean {
 function objectType(schema: Schema, isResource: boolean): CelType {
   const field = (name: string): CelType | undefined => {
     const property = unescapeField(name);
-    // A field named like a reserved word can be used unescaped where the syntax allows it, as in `self.namespace`.
+    // A field named like a reserved word can be used unescaped where the syntax allows it, as in
+    // `self.namespace`.
     if (escapeField(property) !== name && !(property === name && /^[a-z]+$/.test(name))) return undefined;
     const own = propertyOf(schema, property);
     const ofResource = isResource ? propertyOf(RESOURCE, property) : undefined;
-    // Expressions can always access `metadata.name` and `metadata.generateName`. To access other metadata fields, the schema must declare
-    // all of `apiVersion`, `kind`, `metadata.name` and `metadata.generateName`.
+    // Expressions can always access `metadata.name` and `metadata.generateName`. To access other metadata
+    // fields, the schema must declare all of `apiVersion`, `kind`, `metadata.name` and
+    // `metadata.generateName`.
     const found =
       property === 'metadata' && !describesNames(schema) ? (ofResource ?? own) : (own ?? ofResource);
     return found === undefined ? undefined : celTypeOf(found);

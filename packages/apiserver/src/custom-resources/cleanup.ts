@@ -1,6 +1,6 @@
 /**
- * Deletes the custom objects of a deleted CustomResourceDefinition, and then removes the CRD's finalizer. It sets the same status
- * conditions on the CRD as upstream.
+ * Deletes the custom objects of a deleted CustomResourceDefinition, and then removes the CRD's finalizer. It
+ * sets the same status conditions on the CRD as upstream.
  */
 import { type CustomResourceDefinition, ignoring, type KubeObject } from '@kubelab/api';
 import { planDeletion, type ServedResource } from '@kubelab/api/server';
@@ -15,7 +15,10 @@ export interface CleanupDeps {
   readonly objects: Objects;
   readonly get: (name: string) => CustomResourceDefinition | undefined;
   readonly update: (name: string, decide: (crd: CustomResourceDefinition) => Change) => Promise<void>;
-  /** Returns the CRD's resource in its storage version, even if that version is not served. Undefined if the CRD was never established. */
+  /**
+   * Returns the CRD's resource in its storage version, even if that version is not served. Undefined if the
+   * CRD was never established.
+   */
   readonly storedAs: (crd: CustomResourceDefinition) => ServedResource | undefined;
 }
 
@@ -29,7 +32,10 @@ export class Cleanup {
     this.#deps = deps;
   }
 
-  /** Requests cleanup of a CRD. Each CRD has its own cleanup loop, so that a slow conversion webhook does not delay other CRDs. */
+  /**
+   * Requests cleanup of a CRD. Each CRD has its own cleanup loop, so that a slow conversion webhook does not
+   * delay other CRDs.
+   */
   request(name: string): void {
     this.#requested.add(name);
     if (!this.#running.has(name)) void this.#run(name);
@@ -77,8 +83,8 @@ export class Cleanup {
   }
 
   /**
-   * Deletes all objects of the resource. On failure, returns the message for the CRD's condition. Like upstream, it deletes nothing unless
-   * all objects can be read.
+   * Deletes all objects of the resource. On failure, returns the message for the CRD's condition. Like
+   * upstream, it deletes nothing unless all objects can be read.
    */
   async #deleteAll(resource: ServedResource): Promise<string | undefined> {
     const { objects } = this.#deps;
@@ -134,8 +140,8 @@ export class Cleanup {
   }
 
   /**
-   * Updates the CRD only if it still needs cleanup and has the same uid. Another API server may have finished the cleanup meanwhile, and
-   * the CRD may have been recreated.
+   * Updates the CRD only if it still needs cleanup and has the same uid. Another API server may have finished
+   * the cleanup meanwhile, and the CRD may have been recreated.
    */
   #change(
     { metadata }: CustomResourceDefinition,

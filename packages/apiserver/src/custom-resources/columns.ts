@@ -45,7 +45,8 @@ function columnOf({
 }
 
 /**
- * Converts the first matched value to a table cell. Returns null if there is no value of the column's type; kubectl leaves the cell empty.
+ * Converts the first matched value to a table cell. Returns null if there is no value of the column's type;
+ * kubectl leaves the cell empty.
  */
 function cellOf(type: string, values: readonly unknown[], nowMs: number): Cell {
   const nothing = null as unknown as Cell;

@@ -28,8 +28,8 @@ export function withCondition(status: Status | undefined, condition: Condition, 
 }
 
 /**
- * Computes a CRD's status: its accepted names, and whether it is established. If two CRDs want the same name, the one that already has it
- * keeps it. `taken` are the accepted names of the other CRDs in the group.
+ * Computes a CRD's status: its accepted names, and whether it is established. If two CRDs want the same name,
+ * the one that already has it keeps it. `taken` are the accepted names of the other CRDs in the group.
  */
 export function planStatus(
   crd: CustomResourceDefinition,
@@ -87,7 +87,10 @@ export function planStatus(
   return withCondition(status, { type: 'Established', ...established }, now);
 }
 
-/** Reports a schema that is not structural. Only a CRD that was created through the removed v1beta1 API can have one. */
+/**
+ * Reports a schema that is not structural. Only a CRD that was created through the removed v1beta1 API can
+ * have one.
+ */
 function withViolations(status: Status, { spec }: CustomResourceDefinition, now: string): Status {
   const type = 'NonStructuralSchema';
   const found = spec.versions.flatMap(({ schema }, i) =>

@@ -1,9 +1,10 @@
 /**
- * The CustomResourceDefinition controller. It serves established CRDs, updates their accepted names and conditions, and deletes the custom
- * objects of a deleted CRD. It runs in every API server, which is safe because its writes are conditional and only the first server's write
- * takes effect.
+ * The CustomResourceDefinition controller. It serves established CRDs, updates their accepted names and
+ * conditions, and deletes the custom objects of a deleted CRD. It runs in every API server, which is safe
+ * because its writes are conditional and only the first server's write takes effect.
  *
- * Reads: customresourcedefinitions and all custom objects (cache). Writes: customresourcedefinitions/status, deletions.
+ * Reads: customresourcedefinitions and all custom objects (cache).
+ * Writes: customresourcedefinitions/status, deletions.
  */
 import { CustomResourceDefinition, ignoring, type KubeObject, semanticEqual } from '@kubelab/api';
 import { everyResource, type ServedResource } from '@kubelab/api/server';
@@ -80,8 +81,8 @@ export class CustomResources {
   }
 
   /**
-   * Updates the served resources from the cached CRDs. It runs synchronously on cache changes, so that a client that sees an established
-   * CRD can use its resources immediately.
+   * Updates the served resources from the cached CRDs. It runs synchronously on cache changes, so that a
+   * client that sees an established CRD can use its resources immediately.
    */
   #sync(): void {
     if (this.#cache.version !== this.#seenVersion) {
@@ -144,7 +145,8 @@ export class CustomResources {
     // The objects of a built-in resource must never be served or deleted as custom objects.
     if (everyResource.some(({ storagePrefix }) => storagePrefix === prefix)) return;
     this.#deps.objects.open(prefix);
-    // Open watches use the previous schema, so their clients have to reconnect. They stay open while the objects are being deleted.
+    // Open watches use the previous schema, so their clients have to reconnect. They stay open while the
+    // objects are being deleted.
     if (!isBeingDeleted) this.#deps.objects.of({ storagePrefix: prefix }).closeWatchers('stopped');
     this.#shown.set(entry.name, { served, prefix });
     this.#deps.served.set(entry.name, servedKind(crd, entry.revision, this.#deps.callWebhook));
@@ -216,7 +218,8 @@ export class CustomResources {
     const storage = versions.find((version) => version.storage);
     if (storage === undefined || !this.#shown.has(crd.metadata.name)) return undefined;
     const served = this.#deps.served.find(group, storage.name, names.plural);
-    // Use the served resource only if it belongs to this CRD, because a built-in resource with the same name takes precedence.
+    // Use the served resource only if it belongs to this CRD, because a built-in resource with the same name
+    // takes precedence.
     if (served?.conversion !== undefined && served.storagePrefix === `/registry/${group}/${names.plural}`)
       return served;
     const spec = { ...crd.spec, versions: [{ ...storage, served: true }] };

@@ -15,8 +15,8 @@ export type CallWebhook = (config: WebhookConfig, review: (uid: string) => objec
 export type WebhookConfig = NonNullable<NonNullable<CustomResourceConversion['webhook']>['clientConfig']>;
 
 /**
- * Calls the webhook to convert the objects, and returns them in the same order. The caller must leave out objects that are already in the
- * desired version.
+ * Calls the webhook to convert the objects, and returns them in the same order. The caller must leave out
+ * objects that are already in the desired version.
  */
 export async function convertByWebhook(
   crd: CustomResourceDefinition,
@@ -58,8 +58,8 @@ export async function convertByWebhook(
 }
 
 /**
- * Validates a ConversionReview response and returns its converted objects. `uid` is undefined for v1beta1 reviews, whose responses need
- * neither a version nor a uid.
+ * Validates a ConversionReview response and returns its converted objects. `uid` is undefined for v1beta1
+ * reviews, whose responses need neither a version nor a uid.
  */
 function convertedObjectsOf(answer: unknown, uid: string | undefined): readonly unknown[] {
   const { apiVersion, kind, response } = isObject(answer) ? answer : {};
@@ -81,8 +81,8 @@ function convertedObjectsOf(answer: unknown, uid: string | undefined): readonly 
 }
 
 /**
- * Validates a converted object and restores its original metadata, except for labels and annotations. A webhook must not change the
- * object's identity.
+ * Validates a converted object and restores its original metadata, except for labels and annotations. A
+ * webhook must not change the object's identity.
  */
 function restored(original: KubeObject, converted: unknown, apiVersion: string): KubeObject {
   if (!isObject(converted)) throw new Error(`Object 'Kind' is missing in '${JSON.stringify(converted)}'`);

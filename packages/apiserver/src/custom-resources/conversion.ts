@@ -21,7 +21,8 @@ export function converterOf(
       ? object
       : (shape(schema, { ...object }, { isStored: true }).object as unknown as KubeObject);
   };
-  // As in upstream, a read applies the defaults of the version in which the object is stored, and not those of the requested version.
+  // As in upstream, a read applies the defaults of the version in which the object is stored, and not those
+  // of the requested version.
   const read = (object: KubeObject): KubeObject => {
     const copy = pruned(object);
     applySchemaDefaults(schemas.get(object.apiVersion ?? '') ?? {}, copy);

@@ -23,7 +23,10 @@ const definitionRules: KindRules<CustomResourceDefinition> = {
   validateStatus: validateDefinitionStatus,
 };
 
-/** Marks the CRD as terminating and adds the cleanup finalizer, which the controller removes once all custom objects are deleted. */
+/**
+ * Marks the CRD as terminating and adds the cleanup finalizer, which the controller removes once all custom
+ * objects are deleted.
+ */
 function markDefinition(crd: CustomResourceDefinition, deletionTimestamp: string): CustomResourceDefinition {
   const finalizers = [...new Set([...(crd.metadata.finalizers ?? []), CLEANUP_FINALIZER])];
   const message = 'CustomResourceDefinition marked for deletion; CustomResource deletion will begin soon';
@@ -54,7 +57,10 @@ function applyDefaults({ spec }: CustomResourceDefinition): void {
   if (service !== undefined) service.port ??= 443;
 }
 
-/** Adds the current storage version to `status.storedVersions`, which lists every version in which objects may be stored. */
+/**
+ * Adds the current storage version to `status.storedVersions`, which lists every version in which objects may
+ * be stored.
+ */
 function rememberStorage(crd: CustomResourceDefinition): void {
   const storage = crd.spec.versions.find((version) => version.storage)?.name;
   const stored = crd.status?.storedVersions ?? [];
@@ -62,7 +68,10 @@ function rememberStorage(crd: CustomResourceDefinition): void {
     crd.status = { ...crd.status, storedVersions: [...stored, storage] };
 }
 
-/** Adds `definitionRules` to the rules of the CustomResourceDefinition resource. They are defined in this package because they need CEL. */
+/**
+ * Adds `definitionRules` to the rules of the CustomResourceDefinition resource. They are defined in this
+ * package because they need CEL.
+ */
 export function withOwnRules(resources: readonly ServedResource[]): readonly ServedResource[] {
   return resources.map((resource) =>
     qualifiedResource(resource) === qualifiedResource(CustomResourceDefinition)

@@ -1,4 +1,7 @@
-/** Validates the type and metadata of objects embedded in a custom resource (`x-kubernetes-embedded-resource`). */
+/**
+ * Validates the type and metadata of objects embedded in a custom resource
+ * (`x-kubernetes-embedded-resource`).
+ */
 import {
   dns1035LabelErrors,
   type FieldError,
@@ -37,7 +40,9 @@ export function* embeddedErrors(schema: Schema, value: unknown, path: string): G
   }
 }
 
-/** Validates an embedded object as upstream does. If a value has the wrong type, no other errors are reported. */
+/**
+ * Validates an embedded object as upstream does. If a value has the wrong type, no other errors are reported.
+ */
 export function* objectErrors(value: Json, path: string): Generator<FieldError> {
   const typeFields = ['apiVersion', 'kind'] as const;
   for (const name of typeFields) {

@@ -35,7 +35,10 @@ const isEmail: Test = (value) => {
   return (DOTTED_WORDS.test(local) || /^"([^"\\]|\\.)+"$/.test(local)) && DOTTED_WORDS.test(domain);
 };
 
-/** As in Kubernetes, a name without dots may only have a dash as its second character, and the last label of any other name is a word. */
+/**
+ * As in Kubernetes, a name without dots may only have a dash as its second character, and the last label of
+ * any other name is a word.
+ */
 const isHostname: Test = (value) => {
   const labels = value.split('.');
   if (Buffer.byteLength(value) > 255 || labels.some((label) => Buffer.byteLength(label) > 63)) return false;
@@ -49,7 +52,9 @@ const isUri: Test = (value) =>
   !/^\s|\p{Cc}|^[^?]*%(?![\da-f]{2})/iu.test(value) &&
   (value === '*' || value.startsWith('/') || URL.canParse(value));
 
-/** Returns a test for digits, which may be grouped. `weigh` gets each digit and its position from the right. */
+/**
+ * Returns a test for digits, which may be grouped. `weigh` gets each digit and its position from the right.
+ */
 const withChecksum =
   (pattern: RegExp, modulus: number, weigh: (digit: number, position: number) => number): Test =>
   (value) => {
@@ -106,7 +111,10 @@ export function formatError(format: string, value: string): boolean {
   return ownValue(FORMATS, format.replaceAll('-', ''))?.(value) === false;
 }
 
-/** Returns whether Kubernetes recognizes the format for values of this type. Dashes in the format name are ignored. */
+/**
+ * Returns whether Kubernetes recognizes the format for values of this type. Dashes in the format name are
+ * ignored.
+ */
 export function isKnownFormat(format: string, type = 'string'): boolean {
   if (type === 'integer') return format === 'int32' || format === 'int64';
   if (type === 'number') return format === 'float' || format === 'double';

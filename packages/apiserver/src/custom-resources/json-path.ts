@@ -1,4 +1,7 @@
-/** The subset of kubectl's JSONPath that printer columns need: `.spec.ports[*].port`, `.status.conditions[?(@.type=="Ready")].status`. */
+/**
+ * The subset of kubectl's JSONPath that printer columns need: `.spec.ports[*].port`,
+ * `.status.conditions[?(@.type=="Ready")].status`.
+ */
 
 type Find = (values: readonly unknown[]) => unknown[];
 
@@ -14,7 +17,10 @@ const PART = new RegExp(
   'y',
 );
 
-/** Compiles a JSONPath into a function that returns all matching values. Returns undefined if the path is invalid or unsupported. */
+/**
+ * Compiles a JSONPath into a function that returns all matching values. Returns undefined if the path is
+ * invalid or unsupported.
+ */
 export function parseJsonPath(text: string): ((object: unknown) => unknown[]) | undefined {
   const path = text
     .replace(/^\{(.*)\}$/s, '$1')

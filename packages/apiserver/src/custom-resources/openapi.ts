@@ -9,7 +9,10 @@ const TYPE_FIELD = { type: 'string' };
 
 export type Kind = NonNullable<Definition['gvk']>;
 
-/** Builds the OpenAPI schema for the kind. `x-kubernetes-*` extensions are preserved, although only the server evaluates them. */
+/**
+ * Builds the OpenAPI schema for the kind. `x-kubernetes-*` extensions are preserved, although only the server
+ * evaluates them.
+ */
 export function openapiSchema(schema: Schema, gvk: Kind, fields: Json): Json {
   const completed = complete(schema);
   const properties = { ...(completed['properties'] as Json | undefined), ...objectFields() };
@@ -39,7 +42,10 @@ export function openapiList(
   };
 }
 
-/** Returns the `x-kubernetes-selectable-fields` extension, which lists the field selectors that the version supports. */
+/**
+ * Returns the `x-kubernetes-selectable-fields` extension, which lists the field selectors that the version
+ * supports.
+ */
 export function selectableFieldsOf({ selectableFields = [] }: CustomResourceDefinitionVersion): Json {
   if (selectableFields.length === 0) return {};
   const fields = selectableFields.map(({ jsonPath }) => ({ fieldPath: jsonPath.replace(/^\./, '') }));
@@ -48,7 +54,10 @@ export function selectableFieldsOf({ selectableFields = [] }: CustomResourceDefi
 
 const INT_OR_STRING = [{ type: 'integer' }, { type: 'string' }];
 
-/** Expands `x-kubernetes-int-or-string` and `x-kubernetes-embedded-resource` into the types and fields that they imply. */
+/**
+ * Expands `x-kubernetes-int-or-string` and `x-kubernetes-embedded-resource` into the types and fields that
+ * they imply.
+ */
 function complete(schema: Schema): Json {
   const result: Json = { ...schema };
   const [items, values] = [itemsOf(schema), valuesOf(schema)];
@@ -88,7 +97,10 @@ function objectFields(): Json {
   };
 }
 
-/** Builds a reference to a meta type. The `$ref` is wrapped in `allOf`, because a description next to a plain `$ref` would be ignored. */
+/**
+ * Builds a reference to a meta type. The `$ref` is wrapped in `allOf`, because a description next to a plain
+ * `$ref` would be ignored.
+ */
 function reference(name: string, description: string): Json {
   return { description, allOf: [{ $ref: `${REF}${META}.${name}` }] };
 }

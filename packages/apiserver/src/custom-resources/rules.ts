@@ -108,8 +108,8 @@ export const hasRules = oncePer((schema: Schema): boolean => {
 });
 
 /**
- * Evaluates the rules of a schema for a custom object. If a rule fails for a value that has not changed, it only causes a warning
- * (validation ratcheting).
+ * Evaluates the rules of a schema for a custom object. If a rule fails for a value that has not changed, it
+ * only causes a warning (validation ratcheting).
  */
 export function checkRules(
   schema: Schema,
@@ -128,7 +128,10 @@ interface Place {
   readonly old: unknown;
   readonly path: string;
   readonly isResource: boolean;
-  /** True if the update did not change the value. Validation errors in an unchanged value do not cause the update to be rejected. */
+  /**
+   * True if the update did not change the value. Validation errors in an unchanged value do not cause the
+   * update to be rejected.
+   */
   readonly isUnchanged: boolean;
 }
 
@@ -227,7 +230,8 @@ class Judge {
   }
 
   /**
-   * Evaluates the rule's `messageExpression`. Returns undefined if the result cannot be used, so that the static `message` is used instead.
+   * Evaluates the rule's `messageExpression`. Returns undefined if the result cannot be used, so that the
+   * static `message` is used instead.
    */
   #message({ message }: CompiledRule, variables: Readonly<Record<string, CelValue>>): string | undefined {
     if (message === undefined) return undefined;

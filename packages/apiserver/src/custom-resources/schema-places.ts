@@ -6,25 +6,33 @@ export interface SchemaPlace {
   readonly level: 'root' | 'item' | 'field';
   readonly depth: number;
   /**
-   * Set if the schema is inside the top-level `metadata`, `kind` or `apiVersion`, where defaults are not allowed. The string becomes part
-   * of the error message.
+   * Set if the schema is inside the top-level `metadata`, `kind` or `apiVersion`, where defaults are not
+   * allowed. The string becomes part of the error message.
    */
   readonly noDefaults?: string;
   /**
-   * The schema's path relative to the embedded object that contains it. Only set inside that object's `apiVersion`, `kind` or `metadata`.
+   * The schema's path relative to the embedded object that contains it. Only set inside that object's
+   * `apiVersion`, `kind` or `metadata`.
    */
   readonly metaPath?: readonly string[];
   /**
-   * The path of an enclosing list whose items cannot be matched with their old versions. If this is set, CEL rules cannot use `oldSelf`.
+   * The path of an enclosing list whose items cannot be matched with their old versions. If this is set, CEL
+   * rules cannot use `oldSelf`.
    */
   readonly uncorrelated?: string;
-  /** The largest number of times that the value can occur in one object; undefined if only the size of a request limits it. */
+  /**
+   * The largest number of times that the value can occur in one object; undefined if only the size of a
+   * request limits it.
+   */
   readonly countMax: number | undefined;
 }
 
 export const rootPlace = (path: string): SchemaPlace => ({ path, level: 'root', depth: 0, countMax: 1 });
 
-/** Yields the schemas nested in this one, such as those of its properties and items, each with its `SchemaPlace`. */
+/**
+ * Yields the schemas nested in this one, such as those of its properties and items, each with its
+ * `SchemaPlace`.
+ */
 export function* innerOf(schema: Schema, place: SchemaPlace): Generator<[Schema, SchemaPlace]> {
   const { path } = place;
   const depth = place.depth + 1;

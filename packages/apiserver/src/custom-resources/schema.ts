@@ -27,7 +27,10 @@ export const preservesUnknown = (schema: Schema): boolean =>
 export const isEmbedded = (schema: Schema): boolean => schema['x-kubernetes-embedded-resource'] === true;
 export const isIntOrString = (schema: Schema): boolean => schema['x-kubernetes-int-or-string'] === true;
 
-/** Appends a field name to a path. Paths look like `spec.containers[0].image`, or `spec.labels[app]` for a map key. */
+/**
+ * Appends a field name to a path. Paths look like `spec.containers[0].image`, or `spec.labels[app]` for a map
+ * key.
+ */
 export function childPath(path: string, name: string): string {
   return path === '' ? name : `${path}.${name}`;
 }

@@ -1,4 +1,7 @@
-/** Creates the resources that an established definition serves: one for each version, with rules from the version's schema. */
+/**
+ * Creates the resources that an established definition serves: one for each version, with rules from the
+ * version's schema.
+ */
 import {
   type CustomResourceDefinition,
   type CustomResourceDefinitionNames,
@@ -64,8 +67,8 @@ function servedVersion(
   const names = crd.status?.acceptedNames ?? crd.spec.names;
   const apiVersion = groupVersion(group, version.name);
   const schema = schemaOf(version);
-  // Include the CRD's revision, so that `schemaName` changes whenever the schema does. The generation cannot be used, because it can repeat
-  // after `kubelab reset`.
+  // Include the CRD's revision, so that `schemaName` changes whenever the schema does. The generation cannot
+  // be used, because it can repeat after `kubelab reset`.
   const schemaName = `${apiVersion}/${names.kind}@${crd.metadata.uid}:${revision}`;
   const kind = { group, version: version.name, kind: names.kind };
   defineKind(definitions, schemaName, kind, schema, names, selectableFieldsOf(version));
@@ -109,7 +112,10 @@ function servedVersion(
   };
 }
 
-/** Returns the deprecation warning for a version. The warning recommends a newer served version, if there is one. */
+/**
+ * Returns the deprecation warning for a version. The warning recommends a newer served version, if there is
+ * one.
+ */
 function deprecationOf({ spec: { group, names, versions } }: CustomResourceDefinition, name: string): string {
   const [better] = versions
     .filter((one) => one.served && one.deprecated !== true && compareVersions(one.name, name) < 0)
@@ -134,7 +140,8 @@ function rulesOf(
     allowsUnconditionalUpdate: false,
     acceptsAnyFinalizer: true,
     applyDefaults: (object) => applySchemaDefaults(schema, object),
-    // Any change outside `metadata` increments the generation. That includes the status, unless the CRD has a status subresource.
+    // Any change outside `metadata` increments the generation. That includes the status, unless the CRD has a
+    // status subresource.
     desiredState: (object) => ({ ...object, metadata: null }),
     prepareForCreate: (object: WithStatus) => {
       if (crd.metadata.deletionTimestamp !== undefined) {
@@ -238,8 +245,8 @@ const EMPTY = {
 };
 
 /**
- * The field type for a value without a schema. Server-side apply tracks the owner of each object field in such a value, and treats lists as
- * atomic.
+ * The field type for a value without a schema. Server-side apply tracks the owner of each object field in
+ * such a value, and treats lists as atomic.
  */
 const ANY: Field = {
   ...ATOMIC,
@@ -250,7 +257,8 @@ const ANY: Field = {
 };
 
 /**
- * Converts a schema to the `Definition` that server-side apply uses to track field ownership. Nested definitions are created on first use.
+ * Converts a schema to the `Definition` that server-side apply uses to track field ownership. Nested
+ * definitions are created on first use.
  */
 function objectDefinition(
   definitions: Map<string, () => Definition>,

@@ -19,7 +19,10 @@ const TYPE_FIELDS = new Set(['apiVersion', 'kind']);
 
 export interface ShapeOptions {
   readonly isStored?: boolean;
-  /** Keeps a null where the schema does not allow it, so that validation rejects it. This applies to server-side apply. */
+  /**
+   * Keeps a null where the schema does not allow it, so that validation rejects it. This applies to
+   * server-side apply.
+   */
   readonly keepsNulls?: boolean;
 }
 
@@ -31,8 +34,9 @@ interface Walk extends ShapeOptions {
 }
 
 /**
- * Returns a deep copy of the object without unknown fields, and a list of those fields. Throws DecodeError if `apiVersion`, `kind` or a
- * metadata field has the wrong type. In a stored object, such a field is dropped instead, so that the object can still be read.
+ * Returns a deep copy of the object without unknown fields, and a list of those fields. Throws DecodeError if
+ * `apiVersion`, `kind` or a metadata field has the wrong type. In a stored object, such a field is dropped
+ * instead, so that the object can still be read.
  */
 export function shape(schema: Schema, object: Readonly<Json>, options: ShapeOptions = {}): Conformed {
   const walk: Walk = { inMetadata: [], pruned: [], inEmbeddedMetadata: [], ...options };
@@ -69,7 +73,10 @@ function shapeObject(
   return result;
 }
 
-/** `isInKeptList` is true for the items of a list that preserves unknown fields, because that also applies to its items. */
+/**
+ * `isInKeptList` is true for the items of a list that preserves unknown fields, because that also applies to
+ * its items.
+ */
 function shapeValue(
   schema: Schema,
   value: unknown,
@@ -101,7 +108,10 @@ function shapeMetadata(metadata: unknown, path: string, walk: Walk): Json {
   }
 }
 
-/** Sets the schema's defaults for missing fields in place. A null counts as missing if the field is not nullable. */
+/**
+ * Sets the schema's defaults for missing fields in place. A null counts as missing if the field is not
+ * nullable.
+ */
 export function applySchemaDefaults(schema: Schema, value: unknown): void {
   if (Array.isArray(value)) {
     const items = itemsOf(schema);

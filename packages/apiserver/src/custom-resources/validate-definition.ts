@@ -1,4 +1,7 @@
-/** Upstream's validation of a CustomResourceDefinition, in its order (`apiextensions/validation/validation.go`). */
+/**
+ * Upstream's validation of a CustomResourceDefinition, in its order
+ * (`apiextensions/validation/validation.go`).
+ */
 import {
   type CustomResourceColumnDefinition,
   type CustomResourceDefinition,
@@ -121,8 +124,9 @@ type PartCheck = (
 ) => Iterable<FieldError>;
 
 /**
- * The per-version fields of a CRD, each with its validation function. If a field has the same value in all versions, its errors are
- * reported directly under `spec`, because that is where upstream's internal type stores such a field.
+ * The per-version fields of a CRD, each with its validation function. If a field has the same value in all
+ * versions, its errors are reported directly under `spec`, because that is where upstream's internal type
+ * stores such a field.
  */
 const PARTS: readonly { field: keyof Version; shared?: string; check: PartCheck }[] = [
   { field: 'schema', shared: 'validation', check: schemaErrors },
@@ -164,14 +168,15 @@ function* schemaErrors(version: Version, path: string, old: CustomResourceDefini
   if (schema === undefined) return;
   const at = `${path}.openAPIV3Schema`;
   const before = old?.spec.versions.find(({ name }) => name === version.name);
-  // An unchanged schema is not validated again, because the limits may have become stricter since it was stored.
+  // An unchanged schema is not validated again, because the limits may have become stricter since it was
+  // stored.
   const isUnchanged = before !== undefined && semanticEqual(before.schema, version.schema);
   if (hasStatus(version) && !(isUnchanged && hasStatus(before))) yield* statusRootErrors(schema, at);
   if (isUnchanged) return;
   const found = validateSchema(schema, at);
   if (found.length === 0) return;
-  // Ignore errors that the old schema already had, so that users can still change other parts of the schema. Adding the first CEL
-  // rule is an exception, because rules can only be checked against a structural schema.
+  // Ignore errors that the old schema already had, so that users can still change other parts of the schema.
+  // Adding the first CEL rule is an exception, because rules can only be checked against a structural schema.
   const known = before?.schema?.openAPIV3Schema;
   if (known === undefined || (hasRules(schema) && !hasRules(known))) return yield* found;
   const had = new Set(validateSchema(known, at).map(({ detail }) => detail));
@@ -357,8 +362,8 @@ function* approvalErrors(crd: CustomResourceDefinition, old: CustomResourceDefin
 }
 
 /**
- * Validates a custom resource's schema. It must be structural and have valid defaults. Its CEL rules must compile and stay within the cost
- * limits.
+ * Validates a custom resource's schema. It must be structural and have valid defaults. Its CEL rules must
+ * compile and stay within the cost limits.
  */
 function validateSchema(schema: Schema, path: string): FieldError[] {
   const errors = validateStructure(schema, path);

@@ -12,7 +12,10 @@ import { checkRules, hasRules } from './rules.ts';
 import { propertyOf, type Schema, shownPath } from './schema.ts';
 import { duplicatesIn, validateValue } from './validate.ts';
 
-/** Validation errors that prevent CEL rules from running, because a value may not have the type that the rules expect. */
+/**
+ * Validation errors that prevent CEL rules from running, because a value may not have the type that the rules
+ * expect.
+ */
 const BLOCKING: ReadonlySet<FieldError['type']> = new Set([
   'FieldValueNotSupported',
   'FieldValueRequired',
@@ -37,7 +40,8 @@ export function validatorOf(
     const isStatus = subresource === 'status';
     const found = isStatus ? statusErrors(schema, object, old) : objectErrors(schema, object, old);
     if (scale !== undefined) found.push(...scaleErrors(scale, object, old));
-    // Duplicates are only rejected if the stored object has none, because the list type may have been added to the schema later.
+    // Duplicates are only rejected if the stored object has none, because the list type may have been added
+    // to the schema later.
     const duplicates = [...duplicatesIn(schema, object, '')];
     if (duplicates.length > 0 && duplicatesIn(schema, old, '').next().done === true)
       found.push(...duplicates);

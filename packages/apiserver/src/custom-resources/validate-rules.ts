@@ -16,7 +16,10 @@ const RULE_COST_MAX = 10_000_000;
 const SCHEMA_COST_MAX = 100_000_000;
 const REASONS = ['FieldValueDuplicate', 'FieldValueForbidden', 'FieldValueInvalid', 'FieldValueRequired'];
 
-/** Checks that the CEL rules of a structural schema compile, and that their estimated cost is within the limits. */
+/**
+ * Checks that the CEL rules of a structural schema compile, and that their estimated cost is within the
+ * limits.
+ */
 export function validateRules(schema: Schema, path: string): FieldError[] {
   const rules = new RuleCheck();
   rules.check(schema, rootPlace(path));

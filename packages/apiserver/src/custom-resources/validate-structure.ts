@@ -45,7 +45,10 @@ const MAP_TYPE = 'x-kubernetes-map-type';
 const LIST_TYPES = ['atomic', 'set', 'map'];
 const INT_OR_STRING = [{ type: 'integer' }, { type: 'string' }];
 
-/** Checks that the schema is structural: every field has a type, so that unknown fields can be pruned and defaults applied. */
+/**
+ * Checks that the schema is structural: every field has a type, so that unknown fields can be pruned and
+ * defaults applied.
+ */
 export function validateStructure(schema: Schema, path: string): FieldError[] {
   return [...structureErrors(schema, rootPlace(path))];
 }
@@ -110,7 +113,10 @@ function* junctorsOf(schema: Schema, path: string): Generator<[Schema, string]> 
   if (schema.not !== undefined) yield [schema.not, `${path}.not`];
 }
 
-/** Schemas below `allOf` and similar keywords may only restrict values, not declare fields. The exception is "integer or string". */
+/**
+ * Schemas below `allOf` and similar keywords may only restrict values, not declare fields. The exception is
+ * "integer or string".
+ */
 function* junctorErrors(schema: Schema, path: string): Errors {
   const allOf = schema.allOf?.map((inner, i) => (i === 0 ? withoutIntOrString(inner) : inner));
   for (const [inner, at] of junctorsOf({ ...withoutIntOrString(schema), allOf }, path))
@@ -121,7 +127,10 @@ function withoutIntOrString(schema: Schema): Schema {
   return semanticEqual(schema.anyOf, INT_OR_STRING) ? { ...schema, anyOf: undefined } : schema;
 }
 
-/** Checks that `declared` has every field that `restriction` mentions. As in upstream, this only applies to the root's restrictions. */
+/**
+ * Checks that `declared` has every field that `restriction` mentions. As in upstream, this only applies to
+ * the root's restrictions.
+ */
 function* undeclaredErrors(
   restriction: Schema,
   at: string,
@@ -164,7 +173,10 @@ function below(at: string, errors: readonly FieldError[]): FieldError[] {
   return errors.map((error) => ({ ...error, field: error.field === '<nil>' ? at : `${at}.${error.field}` }));
 }
 
-/** Wraps `value` in a minimal object, so that it is located at `metaPath`. The path starts with `apiVersion`, `kind` or `metadata`. */
+/**
+ * Wraps `value` in a minimal object, so that it is located at `metaPath`. The path starts with `apiVersion`,
+ * `kind` or `metadata`.
+ */
 function surrounding(metaPath: readonly string[], value: unknown): Json {
   const inner = metaPath.reduceRight<unknown>((part, name) => ({ [name]: part }), value) as Json;
   return { apiVersion: 'validation/v1', kind: 'Validation', ...inner };

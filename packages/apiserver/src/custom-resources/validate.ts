@@ -43,7 +43,9 @@ export function validateValue(schema: Schema, value: unknown, path: string, old?
   ];
 }
 
-/** Whether an update leaves a value unchanged. The order of the items in a list of type `map` does not matter. */
+/**
+ * Whether an update leaves a value unchanged. The order of the items in a list of type `map` does not matter.
+ */
 export function isSameAsOld(schema: Schema | undefined, value: unknown, old: unknown): boolean {
   if (old === undefined) return false;
   if (Array.isArray(value) && Array.isArray(old) && schema?.['x-kubernetes-list-type'] === 'map') {
@@ -199,7 +201,10 @@ function* checkJunctors(schema: Schema, value: unknown, path: string): Generator
   if (not !== undefined && isGood(not)) yield wrong('not validate the schema (not)');
 }
 
-/** Returns a function that finds the old version of a list item by its keys. Items only have an old version in lists of type `map`. */
+/**
+ * Returns a function that finds the old version of a list item by its keys. Items only have an old version in
+ * lists of type `map`.
+ */
 export function correlatedItems(schema: Schema, old: unknown): (item: unknown) => unknown {
   if (schema['x-kubernetes-list-type'] !== 'map' || !Array.isArray(old)) return () => undefined;
   const byKeys = new Map(old.map((item) => [keysOf(schema, item), item as unknown]));

@@ -8,7 +8,10 @@ import { hasOrAll } from '@kubelab/api/rbac';
 import type { RequestInfo } from '../core/request-info.ts';
 import { serviceAccountOf, type User } from '../core/user.ts';
 
-/** Returns the FlowSchema for a request. If several match, the lowest precedence value wins, with ties broken by name. */
+/**
+ * Returns the FlowSchema for a request. If several match, the lowest precedence value wins, with ties broken
+ * by name.
+ */
 export function schemaFor(
   schemas: readonly FlowSchema[],
   user: User,
@@ -25,8 +28,8 @@ export function inOrder(schemas: readonly FlowSchema[]): FlowSchema[] {
 }
 
 /**
- * Returns the request's flow distinguisher: the user name, the namespace or an empty string. A request queues behind requests of the same
- * flow, but not behind other flows.
+ * Returns the request's flow distinguisher: the user name, the namespace or an empty string. A request queues
+ * behind requests of the same flow, but not behind other flows.
  */
 export function flowOf({ spec }: FlowSchema, user: User, info: RequestInfo): string {
   const by = spec?.distinguisherMethod?.type;

@@ -26,8 +26,8 @@ export function createFlowController(context: Context<ApiServerFlags> & Storage)
 }
 
 /**
- * Sets each FlowSchema's `Dangling` condition, which is true if its priority level does not exist. `kubectl get flowschemas` shows this
- * condition.
+ * Sets each FlowSchema's `Dangling` condition, which is true if its priority level does not exist.
+ * `kubectl get flowschemas` shows this condition.
  */
 async function markDangling(objects: Objects, lookup: Lookup): Promise<void> {
   const levels = new Set(lookup.list(PriorityLevelConfiguration).map(({ metadata }) => metadata.name));

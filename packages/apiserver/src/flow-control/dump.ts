@@ -1,4 +1,7 @@
-/** `/debug/api_priority_and_fairness/…`: human-readable tables of queues and waiting requests, with upstream's columns. */
+/**
+ * `/debug/api_priority_and_fairness/…`: human-readable tables of queues and waiting requests, with upstream's
+ * columns.
+ */
 import type { Level, RequestRecord } from './level.ts';
 
 const LEVEL_COLUMNS =

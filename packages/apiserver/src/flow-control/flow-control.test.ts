@@ -28,8 +28,8 @@ test('FLOW-1 a client that floods the server gets 429, while other users, lease 
   const refused = (await Promise.race([Promise.all(flood.slice(-1)), clock.sleep(0).then(() => [])]))[0];
   assert.ok(isStatus(refused, 'TooManyRequests') && refused.retryAfterSeconds === 1);
 
-  // Requests from other users do not wait behind the flooder's queued requests. They are served at once, or as soon as requests in progress
-  // finish.
+  // Requests from other users do not wait behind the flooder's queued requests. They are served at once, or
+  // as soon as requests in progress finish.
   const lease = info('PUT', '/apis/coordination.k8s.io/v1/namespaces/kube-system/leases/kube-scheduler');
   assert.ok(!(limiter.enter(lease, person('system:kube-scheduler')) instanceof Promise));
   assert.ok(!(limiter.enter(info('GET', '/livez'), person('flooder')) instanceof Promise));

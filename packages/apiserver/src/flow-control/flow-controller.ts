@@ -41,26 +41,27 @@ interface Entering {
 
 const READING = new Set(['get', 'list', 'head', 'options']);
 /**
- * As in upstream, a list request takes one seat for each 100 kB that it reads. It takes at most ten seats, because large responses are
- * streamed.
+ * As in upstream, a list request takes one seat for each 100 kB that it reads. It takes at most ten seats,
+ * because large responses are streamed.
  */
 const BYTES_PER_SEAT = 100_000;
 const LIST_SEATS_MAX = 10;
 /** As in upstream, a request may spend this fraction of its time limit in a queue. */
 const WAIT_SHARE = 0.25;
 /**
- * Limits the requests of a priority level that wait for other programs, in proportion to the seats that it may
- * use. By default, one flow may then have 600 such requests, which is upstream's total number of seats.
+ * Limits the requests of a priority level that wait for other programs, in proportion to the seats that it
+ * may use. By default, one flow may then have 600 such requests, which is upstream's total number of seats.
  */
 const WAITING_PER_SEAT = 10;
 
 const tooManyRequests = () => errors.tooManyRequests('Too many requests, please try again later.', 1);
 
 /**
- * Priority and fairness: FlowSchemas assign requests to priority levels, and PriorityLevelConfigurations limit how many requests run at the
- * same time.
+ * Priority and fairness: FlowSchemas assign requests to priority levels, and PriorityLevelConfigurations
+ * limit how many requests run at the same time.
  * Invariants
- *   FLOW-1  a client that sends too many requests delays only its own requests, and gets a 429; leases and probes have their own seats
+ *   FLOW-1  a client that sends too many requests delays only its own requests, and gets a 429; leases and
+ *           probes have their own seats
  */
 export class FlowController {
   readonly #options: FlowControlOptions;
@@ -86,8 +87,8 @@ export class FlowController {
   }
 
   /**
-   * Returns a seat (a concurrency slot) immediately if one is free. Otherwise returns a promise that resolves when the request gets a seat.
-   * Throws a 429 error if the request is rejected.
+   * Returns a seat (a concurrency slot) immediately if one is free. Otherwise returns a promise that resolves
+   * when the request gets a seat. Throws a 429 error if the request is rejected.
    */
   enter(info: RequestInfo, user: User, { totalMs } = { totalMs: 60_000 }): Seat | Promise<Seat> {
     if (isLongRunning(info))
@@ -134,8 +135,8 @@ export class FlowController {
   }
 
   /**
-   * Returns the number of seats that the request occupies. The number is capped, so that a single request always fits in its priority
-   * level.
+   * Returns the number of seats that the request occupies. The number is capped, so that a single request
+   * always fits in its priority level.
    */
   #widthOf(level: Level, info: RequestInfo): number {
     if (info.verb !== 'list' || info.name !== '') return 1;
@@ -177,7 +178,8 @@ export class FlowController {
     const { width } = record;
     return new OutsideWaits({
       reserve: () => {
-        // Exempt requests have no limit, but are counted, because their webhook needs queue places too (WAIT-3).
+        // Exempt requests have no limit, but are counted, because their webhook needs queue places too
+        // (WAIT-3).
         const seats = level.isExempt ? Infinity : Math.min(level.seatsMax, this.#options.requestsMax);
         const release = level.waitingRoom.enter(flowKey(record), WAITING_PER_SEAT * seats);
         if (release !== undefined) return release;
@@ -225,8 +227,8 @@ export class FlowController {
   }
 
   /**
-   * Returns whether the level has `width` seats available. A level can always use its nominal seats, and can borrow seats that other levels
-   * lend.
+   * Returns whether the level has `width` seats available. A level can always use its nominal seats, and can
+   * borrow seats that other levels lend.
    */
   #hasRoom(level: Level, width: number): boolean {
     if (level.inUse + width <= level.nominal) return true;

@@ -29,13 +29,16 @@ interface Waiting {
 interface Queue {
   readonly index: number;
   readonly waiting: Waiting[];
-  /** The total number of seats used by requests dispatched from this queue. The queue with the lowest total is served next. */
+  /**
+   * The total number of seats used by requests dispatched from this queue. The queue with the lowest total is
+   * served next.
+   */
   served: number;
 }
 
 /**
- * A priority level, which limits the number of concurrent requests and queues the excess. Each flow uses only a few of the queues, so a
- * flow with too many requests cannot fill the other queues.
+ * A priority level, which limits the number of concurrent requests and queues the excess. Each flow uses only
+ * a few of the queues, so a flow with too many requests cannot fill the other queues.
  */
 export class Level {
   readonly name: string;
@@ -118,8 +121,9 @@ export class Level {
   }
 
   /**
-   * Adds the request to the shortest of its flow's queues, and returns a function that removes it. Returns undefined if that queue is full.
-   * `extraPlaces` is divided among the flow's queues, in addition to their configured length.
+   * Adds the request to the shortest of its flow's queues, and returns a function that removes it. Returns
+   * undefined if that queue is full. `extraPlaces` is divided among the flow's queues, in addition to their
+   * configured length.
    */
   enqueue(request: RequestRecord, start: () => void, extraPlaces: number): (() => void) | undefined {
     const hand = this.#hand(flowKey(request));
@@ -127,7 +131,8 @@ export class Level {
     const lengthMax = this.#lengthMax + extraPlaces / hand.length;
     if (queue === undefined || queue.waiting.length >= lengthMax) return undefined;
 
-    // If the queue was empty, advance its `served` count, so that idle time does not give it priority over the other queues.
+    // If the queue was empty, advance its `served` count, so that idle time does not give it priority over
+    // the other queues.
     if (queue.waiting.length === 0) queue.served = Math.max(queue.served, this.#turn);
     request.queueIndex = queue.index;
     const one: Waiting = { start, request };
@@ -141,7 +146,9 @@ export class Level {
     };
   }
 
-  /** Dequeues the next request. It is taken from the queue whose requests have used the fewest seats so far. */
+  /**
+   * Dequeues the next request. It is taken from the queue whose requests have used the fewest seats so far.
+   */
   next(): (() => void) | undefined {
     const chosen = this.#nextQueue();
     const one = chosen?.waiting.shift();
@@ -165,8 +172,8 @@ export class Level {
   }
 
   /**
-   * Returns a flow's queues, chosen by shuffle sharding: a flow always maps to the same queues, and two flows rarely share all their
-   * queues.
+   * Returns a flow's queues, chosen by shuffle sharding: a flow always maps to the same queues, and two flows
+   * rarely share all their queues.
    */
   #hand(flow: string): Queue[] {
     const hand = new Set<Queue>();

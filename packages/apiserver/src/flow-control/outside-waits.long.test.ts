@@ -39,7 +39,10 @@ function answerTo({ request, ...review }: Review): object {
   };
 }
 
-/** Starts an API server with few seats, and a program that reads the API, in the same priority level, before each answer. */
+/**
+ * Starts an API server with few seats, and a program that reads the API, in the same priority level, before
+ * each answer.
+ */
 async function start(t: TestContext, flagsFor: (kubeconfig: string) => TestFlags = () => ({})) {
   const authority = await createAuthority('hooks', Date.now());
   const names = { commonName: 'hook', dnsNames: ['hook.default.svc'], ipAddresses: ['127.0.0.1'] };

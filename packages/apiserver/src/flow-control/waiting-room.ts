@@ -4,8 +4,9 @@ export class WaitingRoom {
   #total = 0;
 
   /**
-   * Counts a request, and returns a function that ends this. Returns undefined if the flow already has as many
-   * places as remain free. One flow therefore gets half of `placesMax`, and the next flow half of the rest.
+   * Counts a request, and returns a function that ends this. Returns undefined if the flow already has as
+   * many places as remain free. One flow therefore gets half of `placesMax`, and the next flow half of the
+   * rest.
    */
   enter(flow: string, placesMax: number): (() => void) | undefined {
     if ((this.#byFlow.get(flow) ?? 0) >= placesMax - this.#total) return undefined;

@@ -31,8 +31,8 @@ const RECEIVE_BYTES_MAX = BODY_BYTES_MAX + 64 * 1024;
 const STOP_GRACE_MS = 1000;
 
 /**
- * The gRPC service kubelab.api.v1.KubeApi. It serves the same requests as the REST API, and multiplexes all watches of a component on one
- * stream.
+ * The gRPC service kubelab.api.v1.KubeApi. It serves the same requests as the REST API, and multiplexes all
+ * watches of a component on one stream.
  */
 export class GrpcListener {
   readonly #server = new GrpcServer({ receiveBytesMax: RECEIVE_BYTES_MAX });
@@ -79,8 +79,8 @@ export class KubeApiService {
         errors.badRequest(`unknown verb ${JSON.stringify(String(request.verb).slice(0, 40))}`),
       );
     const query = new URLSearchParams(request.query);
-    // Do not copy the message with `...request`. Fields that the client did not send are inherited from the prototype, and a spread would
-    // drop them.
+    // Do not copy the message with `...request`. Fields that the client did not send are inherited from the
+    // prototype, and a spread would drop them.
     const { path, contentType, body, trace } = request;
     const apiRequest = this.#request(call, {
       method,

@@ -9,9 +9,9 @@ import { secureOptionsOf, type TlsFiles } from '../serving-tls.ts';
 const optionsOf = (tls: TlsFiles) => secureOptionsOf({ ...tls, frontProxyCa: undefined });
 
 /**
- * Terminates TLS in front of the gRPC library, because the library does not support optional client certificates. This listener requests a
- * certificate without requiring one, and closes connections that present an invalid one. The client's identity is read once for each
- * connection.
+ * Terminates TLS in front of the gRPC library, because the library does not support optional client
+ * certificates. This listener requests a certificate without requiring one, and closes connections that
+ * present an invalid one. The client's identity is read once for each connection.
  */
 export class TlsListener {
   readonly #server: Server;

@@ -18,7 +18,10 @@ interface Deps {
   readonly requestFor: (path: string, query: URLSearchParams, signal: AbortSignal) => ApiRequest;
 }
 
-/** Serves the watches on one gRPC stream. Each watch reads its events in batches, and waits while the stream is full. */
+/**
+ * Serves the watches on one gRPC stream. Each watch reads its events in batches, and waits while the stream
+ * is full.
+ */
 export class WatchStreamServer {
   readonly #deps: Deps;
   readonly #open = new Map<number, AbortController>();
@@ -27,7 +30,10 @@ export class WatchStreamServer {
     this.#deps = deps;
   }
 
-  /** Resolves when the client has disconnected, or when it has half-closed the stream and every watch has ended. */
+  /**
+   * Resolves when the client has disconnected, or when it has half-closed the stream and every watch has
+   * ended.
+   */
   async serve(): Promise<void> {
     this.#deps.stream.onMessage((request) => this.#take(request));
     await this.#deps.stream.ended;

@@ -49,17 +49,20 @@ const REQUEST_TIMEOUT_MS = 60_000;
  */
 const CONCURRENT_STREAMS_MAX = 10_000;
 /**
- * The maximum amount of unsent data on one connection, beyond which new streams are refused. It must be enough for several concurrent lists
- * of ten thousand pods.
+ * The maximum amount of unsent data on one connection, beyond which new streams are refused. It must be
+ * enough for several concurrent lists of ten thousand pods.
  */
 const SESSION_MEMORY_MAX_MB = 256;
 const DRAIN_MS = 2_000;
-/** The maximum number of request headers. It is high because impersonation uses one header for each of the user's groups. */
+/**
+ * The maximum number of request headers. It is high because impersonation uses one header for each of the
+ * user's groups.
+ */
 const HEADERS_MAX = 10_000;
 
 /**
- * There is no overall request timeout. Request bodies that the server reads have their own time limit, and bodies that are proxied to a pod
- * have none.
+ * There is no overall request timeout. Request bodies that the server reads have their own time limit, and
+ * bodies that are proxied to a pod have none.
  */
 const HTTP1_LIMITS = {
   ...IDLE_CONNECTION,
@@ -76,8 +79,8 @@ const HTTP2_LIMITS = {
 };
 
 /**
- * Serves the REST API on one TLS port, over HTTP/1.1 and HTTP/2. Client certificates are requested but optional, because clients can also
- * use tokens.
+ * Serves the REST API on one TLS port, over HTTP/1.1 and HTTP/2. Client certificates are requested but
+ * optional, because clients can also use tokens.
  */
 export class RestListener {
   readonly #options: RestListenerOptions;
@@ -101,8 +104,8 @@ export class RestListener {
       requestCert: true,
       rejectUnauthorized: false,
     });
-    // Remove the header count limit, because by default Node silently drops HTTP/1.1 headers after the first thousand. The limit on their
-    // total size is enough.
+    // Remove the header count limit, because by default Node silently drops HTTP/1.1 headers after the first
+    // thousand. The limit on their total size is enough.
     Object.assign(this.#server, { maxHeadersCount: 0 });
     this.#server.on('request', (request, response) => {
       // See `AnyResponse` for why this cast is safe.
@@ -145,7 +148,10 @@ export class RestListener {
     return (this.#server.address() as AddressInfo).port;
   }
 
-  /** Stops accepting connections, waits up to `DRAIN_MS` for in-flight requests, and then closes all connections. */
+  /**
+   * Stops accepting connections, waits up to `DRAIN_MS` for in-flight requests, and then closes all
+   * connections.
+   */
   async close(): Promise<void> {
     const closed = new Promise<void>((resolve) => this.#server.close(() => resolve()));
     for (const session of this.#sessions) session.close();
@@ -246,7 +252,10 @@ function withTimeout(body: Promise<Uint8Array>, clock: Clock): Promise<Uint8Arra
   });
 }
 
-/** Writes the response to a rejected upgrade directly to the socket, because there is no response object any more. */
+/**
+ * Writes the response to a rejected upgrade directly to the socket, because there is no response object any
+ * more.
+ */
 export function refuseUpgrade(socket: Duplex, error: ApiError): void {
   const { code, headers, body } = errorBody(error);
   const lines = Object.entries({

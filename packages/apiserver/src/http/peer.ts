@@ -18,7 +18,8 @@ export function peerOfSocket(
   const shown = new X509Certificate(certificate.raw);
   const isFrom = (authority: X509Certificate) =>
     shown.checkIssued(authority) && shown.verify(authority.publicKey);
-  // A certificate from the front proxy CA identifies a proxy, not a user. That proxy may name the user in request headers.
+  // A certificate from the front proxy CA identifies a proxy, not a user. That proxy may name the user in
+  // request headers.
   return {
     address,
     certificate: authorities.clients.some(isFrom) ? subject : 'invalid',
@@ -27,8 +28,8 @@ export function peerOfSocket(
 }
 
 /**
- * The CAs for clients and for front proxies. Clients and front proxies connect to the same port, so the server tells them apart by the
- * issuer of their certificate.
+ * The CAs for clients and for front proxies. Clients and front proxies connect to the same port, so the
+ * server tells them apart by the issuer of their certificate.
  */
 export interface Authorities {
   readonly clients: readonly X509Certificate[];
@@ -55,7 +56,8 @@ interface NodeCertificate {
 function subjectOf(certificate: NodeCertificate): ClientCertificate | undefined {
   const { CN, O, [UID]: uid } = certificate.subject ?? {};
   const notAfterMs = Date.parse(certificate.valid_to);
-  // Treat a subject with several common names as having none, because it is unclear which name identifies the client.
+  // Treat a subject with several common names as having none, because it is unclear which name identifies the
+  // client.
   if (typeof CN !== 'string' || CN === '' || Number.isNaN(notAfterMs)) return undefined;
   if (Array.isArray(uid) || uid === '') return undefined;
   const organizations = O === undefined ? [] : Array.isArray(O) ? O : [O];

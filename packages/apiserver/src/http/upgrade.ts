@@ -10,7 +10,8 @@ import { isLog, isWatch, logOverWebSocket, type Upgraded, watchOverWebSocket } f
 const UPGRADED = new Set(['exec', 'attach', 'portforward']);
 
 /**
- * Handles connection upgrades. They go through the same stages as other requests, and are then connected to the kubelet. Throws ApiError.
+ * Handles connection upgrades. They go through the same stages as other requests, and are then connected to
+ * the kubelet. Throws ApiError.
  */
 export function upgradeHandler(server: ApiServer) {
   return async (request: ApiRequest, connection: Upgraded): Promise<void> => {
@@ -34,8 +35,8 @@ export function upgradeHandler(server: ApiServer) {
 
 async function connect(call: Call, connection: Upgraded, server: ApiServer): Promise<void> {
   if (call.info.subresource === 'proxy') {
-    // The node proxy also requires the `create` permission, because a GET request that upgrades the connection can reach the kubelet's exec
-    // endpoint.
+    // The node proxy also requires the `create` permission, because a GET request that upgrades the
+    // connection can reach the kubelet's exec endpoint.
     if (call.info.resource === 'nodes') await call.mayAlso('create');
     const { lookup, kubelets, objects } = server;
     const backend = await backendOf(call, { lookup, kubelets, random: objects.random });

@@ -27,7 +27,8 @@ async function acceptWebSocket({ raw, socket, head }: Upgraded): Promise<WebSock
   const server = new WebSocketServer({
     noServer: true,
     maxPayload: MESSAGE_BYTES_MAX,
-    // Browsers require the server to select one of the offered protocols. Never select the one that contains a bearer token.
+    // Browsers require the server to select one of the offered protocols. Never select the one that contains
+    // a bearer token.
     handleProtocols: (offered) => [...offered].find((name) => !name.startsWith(BEARER_PROTOCOL)) ?? false,
   });
   return new Promise((resolve) => server.handleUpgrade(raw, socket, head, resolve));
@@ -41,8 +42,8 @@ function errorOf(response: ApiResponse): ApiError {
 }
 
 /**
- * The server stops reading watch events while more than this many bytes wait to be sent to a slow client. The watch ends if its event
- * buffer then fills up.
+ * The server stops reading watch events while more than this many bytes wait to be sent to a slow client. The
+ * watch ends if its event buffer then fills up.
  */
 const WAITING_BYTES_MAX = 1024 * 1024;
 const POLL_MS = 20;
@@ -51,7 +52,10 @@ export function isWatch({ method, path, query }: ApiRequest): boolean {
   return requestInfo(method, path, query).verb === 'watch';
 }
 
-/** Sends a watch to clients that can only read streams over WebSocket, such as browsers: one message for each event. */
+/**
+ * Sends a watch to clients that can only read streams over WebSocket, such as browsers: one message for each
+ * event.
+ */
 export async function watchOverWebSocket(
   request: ApiRequest,
   connection: Upgraded,
@@ -77,7 +81,8 @@ export function isLog({ method, path, query }: ApiRequest): boolean {
 }
 
 /**
- * Streams a container's log over WebSocket, for clients that cannot read other kinds of stream. The messages are binary or base64-encoded.
+ * Streams a container's log over WebSocket, for clients that cannot read other kinds of stream. The messages
+ * are binary or base64-encoded.
  */
 export async function logOverWebSocket(
   request: ApiRequest,

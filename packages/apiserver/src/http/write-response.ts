@@ -8,7 +8,10 @@ import { pumpWatch } from '../respond/pump-watch.ts';
 
 const PIECE_BYTES = 256 * 1024;
 
-/** An HTTP/1.1 or HTTP/2 response. Node's HTTP/2 response has the same methods as ServerResponse, although its declared type differs. */
+/**
+ * An HTTP/1.1 or HTTP/2 response. Node's HTTP/2 response has the same methods as ServerResponse, although its
+ * declared type differs.
+ */
 export type AnyResponse = ServerResponse;
 
 type Headers = Readonly<Record<string, string | string[]>>;
@@ -44,7 +47,10 @@ function isOnePiece(body: AnyBodyResponse['body']): body is Uint8Array {
   return body instanceof Uint8Array && body.length <= PIECE_BYTES;
 }
 
-/** Writes directly to the HTTP/2 stream. Node's response object would wait for trailers, which takes a second socket write per response. */
+/**
+ * Writes directly to the HTTP/2 stream. Node's response object would wait for trailers, which takes a second
+ * socket write per response.
+ */
 function writeAtOnce(stream: ServerHttp2Stream, code: number, headers: Headers, body: Uint8Array): void {
   if (stream.closed || stream.destroyed) return;
   stream.respond({ ...headers, ':status': code });
@@ -53,8 +59,8 @@ function writeAtOnce(stream: ServerHttp2Stream, code: number, headers: Headers, 
 }
 
 /**
- * Writes a large body in pieces, as fast as the client reads them. This lets the server handle other requests in between, and keeps little
- * unsent data in memory.
+ * Writes a large body in pieces, as fast as the client reads them. This lets the server handle other requests
+ * in between, and keeps little unsent data in memory.
  */
 async function writeBody(to: AnyResponse, body: AnyBodyResponse['body'], signal: AbortSignal): Promise<void> {
   if (isOnePiece(body)) {
@@ -108,7 +114,8 @@ async function writeWatch(
 }
 
 async function writeStream(to: AnyResponse, { body }: StreamResponse, signal: AbortSignal): Promise<void> {
-  // If the source stream is cut off, the loop throws, so that the client does not mistake a truncated response for a complete one.
+  // If the source stream is cut off, the loop throws, so that the client does not mistake a truncated
+  // response for a complete one.
   for await (const chunk of body) {
     if (signal.aborted) return;
     if (!to.write(chunk)) await drained(to, signal);
@@ -125,8 +132,8 @@ const WARNINGS_LENGTH_MAX = 4 * 1024;
 const SHORTENED_LENGTH_MAX = 256;
 
 /**
- * Clients reject responses with oversized headers. If the warnings are too long in total, truncate each one and drop those that still do
- * not fit, as upstream does.
+ * Clients reject responses with oversized headers. If the warnings are too long in total, truncate each one
+ * and drop those that still do not fit, as upstream does.
  */
 export function warningHeaders(warnings: readonly string[]): string[] {
   const texts = warnings.filter((text) => text !== '');
@@ -144,8 +151,8 @@ export function warningHeaders(warnings: readonly string[]): string[] {
 }
 
 /**
- * Formats the value of a `Warning` header (`299 - "text"`), replacing control characters with spaces. The value is encoded as UTF-8 here,
- * because Node.js writes each character of a header as a single byte.
+ * Formats the value of a `Warning` header (`299 - "text"`), replacing control characters with spaces. The
+ * value is encoded as UTF-8 here, because Node.js writes each character of a header as a single byte.
  */
 function warningHeader(text: string): string {
   const clean = text

@@ -32,9 +32,15 @@ export interface Upgraded {
   readonly head: Buffer;
 }
 
-/** A client for the kubelets. A kubelet's certificate is verified against the node's *name*, not against its address. */
+/**
+ * A client for the kubelets. A kubelet's certificate is verified against the node's *name*, not against its
+ * address.
+ */
 export class KubeletClient {
-  /** The address of the service that provides logs for the lab's own processes (members). These processes appear as pods without a node. */
+  /**
+   * The address of the service that provides logs for the lab's own processes (members). These processes
+   * appear as pods without a node.
+   */
   readonly members: KubeletAddress | undefined;
   readonly #flags: ApiServerFlags;
   #tls: ReturnType<typeof readClientTls>;
@@ -50,8 +56,8 @@ export class KubeletClient {
   }
 
   /**
-   * Sends a GET request, and resolves when the headers of a 2xx response arrive. For any other status, throws an ApiError with the
-   * kubelet's message.
+   * Sends a GET request, and resolves when the headers of a 2xx response arrive. For any other status, throws
+   * an ApiError with the kubelet's message.
    */
   async get(kubelet: KubeletAddress, path: string, signal: AbortSignal): Promise<IncomingMessage> {
     const url = `https://${hostPort(kubelet.host, kubelet.port)}${path}`;
@@ -111,8 +117,9 @@ export class KubeletClient {
   }
 
   /**
-   * Sends an upgrade request to a kubelet. If the kubelet rejects it, the caller must not forward any more client data. The kubelet would
-   * treat that data as a request from the API server itself (CVE-2018-1002105). Throws an ApiError if the kubelet cannot be reached.
+   * Sends an upgrade request to a kubelet. If the kubelet rejects it, the caller must not forward any more
+   * client data. The kubelet would treat that data as a request from the API server itself
+   * (CVE-2018-1002105). Throws an ApiError if the kubelet cannot be reached.
    */
   upgrade(
     kubelet: KubeletAddress,
@@ -164,7 +171,10 @@ function readClientTls(flags: ApiServerFlags) {
   };
 }
 
-/** Sends an HTTP upgrade request. If the connection fails, `unreachable` converts the error before it is thrown. */
+/**
+ * Sends an HTTP upgrade request. If the connection fails, `unreachable` converts the error before it is
+ * thrown.
+ */
 export function askForUpgrade(
   request: ClientRequest,
   unreachable = (error: Error) => error,
@@ -195,8 +205,9 @@ export async function textOf(response: IncomingMessage): Promise<string> {
 }
 
 /**
- * Converts `url` to a KubeletAddress. The server at that URL is either the lab's control service or the process that has access to the
- * container engine's socket. `nodeName` is the name that its certificate is issued to.
+ * Converts `url` to a KubeletAddress. The server at that URL is either the lab's control service or the
+ * process that has access to the container engine's socket. `nodeName` is the name that its certificate is
+ * issued to.
  */
 function membersEndpoint(url: string | undefined): KubeletAddress | undefined {
   if (url === undefined) return undefined;

@@ -35,7 +35,8 @@ export async function podOf(
 }
 
 /**
- * Returns the name of the requested container. Throws 400 if the container does not exist, or if none is specified and the pod has several.
+ * Returns the name of the requested container. Throws 400 if the container does not exist, or if none is
+ * specified and the pod has several.
  */
 export function containerOf({ metadata, spec }: Pod, asked: string | null): string {
   const all = [...spec.containers, ...(spec.initContainers ?? []), ...(spec.ephemeralContainers ?? [])].map(

@@ -25,8 +25,8 @@ export async function podLog(call: Call, kubelets: KubeletClient, lookup: Lookup
   const pod = await podOf(lookup, info);
   const container = containerOf(pod, query.get('container'));
   const { nodeName } = pod.spec;
-  // A built-in component writes to its node's log instead of a container log, so fetch the log through `kubelets.members`. This does not
-  // apply on hollow (simulated) nodes, which run no built-in components.
+  // A built-in component writes to its node's log instead of a container log, so fetch the log through
+  // `kubelets.members`. This does not apply on hollow (simulated) nodes, which run no built-in components.
   const isBuiltIn =
     builtInContainer(pod) === container &&
     kubelets.members !== undefined &&

@@ -10,8 +10,8 @@ import type { KubeletClient, Refusal, Upgraded } from './client.ts';
 import { containerOf, kubeletOf, podOf } from './locate.ts';
 
 /**
- * Headers that are not forwarded to the kubelet, such as the client's credentials. The headers for body length and encoding are dropped
- * because no body is forwarded.
+ * Headers that are not forwarded to the kubelet, such as the client's credentials. The headers for body
+ * length and encoding are dropped because no body is forwarded.
  */
 const WITHHELD = new Set([
   'authorization',
@@ -24,8 +24,8 @@ const WITHHELD = new Set([
 const WITHHELD_PREFIXES = ['impersonate-', 'x-remote-', 'x-forwarded-'];
 
 /**
- * exec, attach and port-forward: after authorization, the upgraded connection is forwarded between client and kubelet. The API server does
- * not interpret the protocol (WebSocket or SPDY/3.1).
+ * exec, attach and port-forward: after authorization, the upgraded connection is forwarded between client and
+ * kubelet. The API server does not interpret the protocol (WebSocket or SPDY/3.1).
  */
 export async function connectToKubelet(
   call: Call,
@@ -46,7 +46,10 @@ export async function connectToKubelet(
   relay(connection, backend);
 }
 
-/** Pipes data between the client and the backend. If the backend rejected the upgrade, forwards its response to the client unchanged. */
+/**
+ * Pipes data between the client and the backend. If the backend rejected the upgrade, forwards its response
+ * to the client unchanged.
+ */
 export function relay(
   { socket, head }: { readonly socket: Duplex; readonly head: Buffer },
   backend: Upgraded | Refusal,
@@ -102,7 +105,9 @@ function insteadOfExec({ metadata: { name, labels = {}, annotations = {} } }: Po
   return `${labels['component'] === 'etcd' ? etcdctl : shell} ${CONTROL_PLANE_HINT}`;
 }
 
-/** Converts the query to the kubelet's parameters, which have different names for stdin, stdout and stderr. */
+/**
+ * Converts the query to the kubelet's parameters, which have different names for stdin, stdout and stderr.
+ */
 function kubeletOptions(query: URLSearchParams, isForward: boolean): URLSearchParams {
   const options = new URLSearchParams();
   // `kubelab open` asks for the pod's address instead of its localhost.

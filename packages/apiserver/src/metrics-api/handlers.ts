@@ -22,7 +22,8 @@ const HOLLOW_RUNTIME = 'hollow://';
 const WINDOW = '10s';
 
 /**
- * Returns the handlers of the metrics API, which `kubectl top` and autoscalers use. In other clusters, metrics-server provides this API.
+ * Returns the handlers of the metrics API, which `kubectl top` and autoscalers use. In other clusters,
+ * metrics-server provides this API.
  */
 export function metricsHandlers(deps: { readonly lookup: Lookup; readonly usage: UsageReader }): Handlers {
   const { lookup, usage } = deps;
@@ -113,7 +114,10 @@ function containersOf(summary: Summary | undefined, { metadata }: Pod, by: 'name
   });
 }
 
-/** Converts the kubelet's CPU and memory statistics to the metrics API's format. Returns undefined if there is no measurement yet. */
+/**
+ * Converts the kubelet's CPU and memory statistics to the metrics API's format. Returns undefined if there is
+ * no measurement yet.
+ */
 function usageOf({ cpu, memory }: Usage) {
   if (cpu?.usageNanoCores === undefined || memory?.workingSetBytes === undefined) return undefined;
   return {

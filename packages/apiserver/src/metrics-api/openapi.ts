@@ -1,4 +1,7 @@
-/** The schemas of the metrics API. Kubernetes' published OpenAPI document lacks them, because metrics-server normally serves this API. */
+/**
+ * The schemas of the metrics API. Kubernetes' published OpenAPI document lacks them, because metrics-server
+ * normally serves this API.
+ */
 import { addDefinition, type Definition, objectDescriptions } from '@kubelab/api/server';
 
 type Json = Record<string, unknown>;
@@ -15,7 +18,10 @@ const usage = described('The CPU and memory usage.', {
   additionalProperties: { $ref: `${REF}${QUANTITY}` },
 });
 
-/** Adds the definitions of `NodeMetrics` and `PodMetrics`, whose names begin with `prefix`, and of their lists. */
+/**
+ * Adds the definitions of `NodeMetrics` and `PodMetrics`, whose names begin with `prefix`, and of their
+ * lists.
+ */
 export function defineMetrics(prefix: string, group: string, version: string): void {
   const container = `${prefix}ContainerMetrics`;
   const define = (name: string, uses: readonly string[], schema: (texts: Json) => Json): void => {

@@ -43,8 +43,8 @@ export class UsageReader {
   }
 
   /**
-   * Returns the resource usage of the lab's own processes, which appear as pods. Returns undefined if the service at `kubelets.members`
-   * does not respond.
+   * Returns the resource usage of the lab's own processes, which appear as pods. Returns undefined if the
+   * service at `kubelets.members` does not respond.
    */
   ofMembers(): Promise<Summary | undefined> {
     return this.#shared('', () => this.#deps.kubelets.members, MEMBERS_TIMEOUT_MS);

@@ -17,8 +17,8 @@ import { body, jsonBody, withHeaders } from '../respond/body.ts';
 import type { NonResourceRoute } from './handler.ts';
 
 /**
- * Returns the discovery routes: `/api`, `/apis` and the paths directly below them. Clients that accept aggregated discovery get a single
- * document. Other clients get the legacy lists.
+ * Returns the discovery routes: `/api`, `/apis` and the paths directly below them. Clients that accept
+ * aggregated discovery get a single document. Other clients get the legacy lists.
  */
 export function discoveryRoutes(
   serverAddress: () => string,
@@ -26,7 +26,9 @@ export function discoveryRoutes(
   aggregator: Aggregator,
 ): NonResourceRoute[] {
   const documents = new Map<string, Aggregated>();
-  /** The values of `served.version` and `aggregator.version` at the time when the cached documents were built. */
+  /**
+   * The values of `served.version` and `aggregator.version` at the time when the cached documents were built.
+   */
   let madeFor = '';
   const aggregated = (
     base: 'core' | 'apis',
@@ -113,8 +115,8 @@ function listOf(apiVersion: string, served: readonly ServedResource[]): BodyResp
 }
 
 /**
- * Returns the version of aggregated discovery that the `Accept` header asks for. The first supported media type decides. Returns undefined
- * if that type is plain JSON, which selects legacy discovery.
+ * Returns the version of aggregated discovery that the `Accept` header asks for. The first supported media
+ * type decides. Returns undefined if that type is plain JSON, which selects legacy discovery.
  */
 function aggregatedVersion(accept: string | undefined): 'v2' | 'v2beta1' | undefined {
   for (const media of acceptedClauses(accept ?? '')) {

@@ -4,11 +4,15 @@ import type { HealthCheck } from './health.ts';
 
 const ETCD_TIMEOUT_MS = 2000;
 
-/** Maps each startup step to the upstream post-start hooks that it replaces. A hook's health check passes once that step is done. */
+/**
+ * Maps each startup step to the upstream post-start hooks that it replaces. A hook's health check passes once
+ * that step is done.
+ */
 const HOOKS = {
   /**
-   * The upstream hooks that are complete once the watch cache has loaded. This one cache replaces all of upstream's informers, including
-   * those for admission. Existing custom resources are also served from then on.
+   * The upstream hooks that are complete once the watch cache has loaded. This one cache replaces all of
+   * upstream's informers, including those for admission. Existing custom resources are also served from then
+   * on.
    */
   cache: [
     'start-apiserver-admission-initializer',
@@ -27,8 +31,8 @@ const HOOKS = {
   kubernetesService: ['bootstrap-controller'],
   localApiServices: ['kube-apiserver-autoregistration'],
   /**
-   * The `apiservice-*` checks all refer to one worker, the aggregator. It registers APIServices, checks their availability and fetches
-   * their OpenAPI documents.
+   * The `apiservice-*` checks all refer to one worker, the aggregator. It registers APIServices, checks their
+   * availability and fetches their OpenAPI documents.
    */
   workers: [
     'start-service-ip-repair-controllers',
@@ -39,8 +43,8 @@ const HOOKS = {
     'apiservice-openapi-controller',
   ],
   /**
-   * Despite its name, this check waits for more than the bootstrap roles. It passes only after the components that run inside the API
-   * server's process have started too.
+   * Despite its name, this check waits for more than the bootstrap roles. It passes only after the components
+   * that run inside the API server's process have started too.
    */
   bootstrap: ['rbac/bootstrap-roles'],
 };
@@ -74,8 +78,8 @@ export function healthChecks(
 }
 
 /**
- * Returns a probe that does a linearizable read, which fails without a quorum. Concurrent probes share one read, because anonymous clients
- * can trigger them.
+ * Returns a probe that does a linearizable read, which fails without a quorum. Concurrent probes share one
+ * read, because anonymous clients can trigger them.
  */
 function etcdProbe({ objects, clock }: Context<unknown> & Storage): () => Promise<boolean> {
   let running: Promise<boolean> | undefined;

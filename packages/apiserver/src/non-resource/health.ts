@@ -6,13 +6,16 @@ export interface HealthCheck {
   readonly name: string;
   /** If true, the check is not part of `/livez`. */
   readonly isForReadiness?: boolean;
-  /** A string is the reason for a failure. It is only shown at the check's own path, which anonymous users may not read. */
+  /**
+   * A string is the reason for a failure. It is only shown at the check's own path, which anonymous users may
+   * not read.
+   */
   isOk(): boolean | Promise<boolean | string>;
 }
 
 /**
- * Routes for `/livez`, `/readyz` and the older `/healthz`. Unlike `/readyz`, `/healthz` still succeeds during shutdown. `/metrics/slis`
- * reports the results of the checks.
+ * Routes for `/livez`, `/readyz` and the older `/healthz`. Unlike `/readyz`, `/healthz` still succeeds during
+ * shutdown. `/metrics/slis` reports the results of the checks.
  */
 export function healthRoutes(checks: readonly HealthCheck[], registry?: Metrics): NonResourceRoute[] {
   const metrics = new HealthMetrics(registry);

@@ -12,8 +12,8 @@ const DEFINITIONS = 300;
 const FIELDS = 40;
 const LAST = `apis/g${DEFINITIONS - 1}.example.com/v1`;
 /**
- * The longest time for which the event loop may be blocked. Building one piece of an OpenAPI document takes far less time than this, and
- * building the whole document takes far more.
+ * The longest time for which the event loop may be blocked. Building one piece of an OpenAPI document takes
+ * far less time than this, and building the whole document takes far more.
  */
 const TURN_MS_MAX = 200;
 
@@ -26,8 +26,8 @@ before(async () => {
 after(() => api.stop());
 
 /**
- * Runs `work` and returns the longest time, in milliseconds, that the event loop was blocked. Measures only this thread's CPU time, so
- * other processes do not affect the result.
+ * Runs `work` and returns the longest time, in milliseconds, that the event loop was blocked. Measures only
+ * this thread's CPU time, so other processes do not affect the result.
  */
 async function longestTurn(work: () => Promise<void>): Promise<number> {
   let longest = 0;

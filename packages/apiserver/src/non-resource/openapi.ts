@@ -13,7 +13,10 @@ import { versionDocument } from './version.ts';
 
 const IMMUTABLE_SECONDS = 31_536_000;
 
-/** Returns the routes for `/openapi/v3` (an index, and one document per group version) and `/openapi/v2` (a single document). */
+/**
+ * Returns the routes for `/openapi/v3` (an index, and one document per group version) and `/openapi/v2` (a
+ * single document).
+ */
 export function openapiRoutes(
   clock: { now(): number },
   served: Served,
@@ -25,7 +28,8 @@ export function openapiRoutes(
       path: '/openapi/v2',
       handle: async ({ headers }) => {
         const { V2_PROTOBUF, writeOpenapiV2 } = await import('@kubelab/api/server');
-        // kubectl still sends the old form of this media type, with `v2@v1` instead of `v2.v1`. An `@` is not valid in a media type.
+        // kubectl still sends the old form of this media type, with `v2@v1` instead of `v2.v1`. An `@` is not
+        // valid in a media type.
         const isProtobuf = headers.accept?.replace('v2@v1', 'v2.v1').includes(V2_PROTOBUF) === true;
         const form = isProtobuf ? 'protobuf' : 'json';
         const contentType = isProtobuf ? V2_PROTOBUF : 'application/json';
@@ -40,7 +44,8 @@ export function openapiRoutes(
         const write = async () =>
           must(await written(served, (all) => writeOpenapiV2(form, all, state.documents)), 'a document');
         let document = await write();
-        // The first build is slow, so an aggregated server may have been added meanwhile. A second build reuses the cached parts.
+        // The first build is slow, so an aggregated server may have been added meanwhile. A second build
+        // reuses the cached parts.
         if (!documents.isCurrent(state)) {
           state = documents.state();
           document = await write();
@@ -101,11 +106,17 @@ interface State {
 
 interface Known {
   readonly etag: string;
-  /** The compressed document, if a client has requested it. The uncompressed one is many times larger, so it is not cached. */
+  /**
+   * The compressed document, if a client has requested it. The uncompressed one is many times larger, so it
+   * is not cached.
+   */
   readonly zipped: Buffer | undefined;
 }
 
-/** Caches the ETag and compressed form of each OpenAPI v2 document until something changes, so that conditional requests are cheap. */
+/**
+ * Caches the ETag and compressed form of each OpenAPI v2 document until something changes, so that
+ * conditional requests are cheap.
+ */
 class KnownDocuments {
   readonly #served: Served;
   readonly #aggregator: Aggregator;
@@ -125,7 +136,10 @@ class KnownDocuments {
     return known !== undefined && this.isCurrent(known) ? known : undefined;
   }
 
-  /** Caches a document, unless the served resources or the aggregated documents have changed since `state` was read. */
+  /**
+   * Caches a document, unless the served resources or the aggregated documents have changed since `state` was
+   * read.
+   */
   set(form: string, state: State, { etag, zipped = this.get(form)?.zipped }: Known): void {
     if (this.isCurrent(state)) this.#known.set(form, { ...state, etag, zipped });
   }
@@ -141,8 +155,9 @@ class KnownDocuments {
 }
 
 /**
- * Builds a document in chunks and lets other requests run in between, because building takes seconds if there are many custom resources.
- * Restarts if the served resources change meanwhile; only the changed chunks are rebuilt.
+ * Builds a document in chunks and lets other requests run in between, because building takes seconds if there
+ * are many custom resources. Restarts if the served resources change meanwhile; only the changed chunks are
+ * rebuilt.
  */
 async function written(
   served: Served,
@@ -172,7 +187,10 @@ async function digest(bytes: Uint8Array): Promise<string> {
   return hash.digest('hex').toUpperCase();
 }
 
-/** Concatenates the buffers, yielding to the event loop periodically, because copying tens of megabytes is slow. */
+/**
+ * Concatenates the buffers, yielding to the event loop periodically, because copying tens of megabytes is
+ * slow.
+ */
 async function joined(parts: readonly Buffer[]): Promise<Buffer> {
   const all = Buffer.allocUnsafe(parts.reduce((sum, { length }) => sum + length, 0));
   let at = 0;
@@ -187,7 +205,10 @@ async function joined(parts: readonly Buffer[]): Promise<Buffer> {
   return all;
 }
 
-/** Adds the documents of `/version` and of aggregated servers to the index. Requests for the latter are forwarded. */
+/**
+ * Adds the documents of `/version` and of aggregated servers to the index. Requests for the latter are
+ * forwarded.
+ */
 function withOtherDocuments(index: OpenapiIndex, { remote }: Aggregator): OpenapiIndex {
   const added = remote.flatMap(({ group, version, openapi }) =>
     openapi === undefined ? [] : [[`apis/${group}/${version}`, { serverRelativeURL: openapi }] as const],

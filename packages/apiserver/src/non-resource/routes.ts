@@ -66,7 +66,10 @@ export function nonResourceRoutes(deps: RoutesDeps): NonResourceRoute[] {
   return [...routes, ...flowControlRoutes(limiter), { path: '/', handle: listPaths }];
 }
 
-/** Returns the routes for the OpenID discovery document and the JWKS, which other services use to verify service account tokens. */
+/**
+ * Returns the routes for the OpenID discovery document and the JWKS, which other services use to verify
+ * service account tokens.
+ */
 function issuerRoutes(tokens: ServiceAccountTokens, jwksUri: () => string): NonResourceRoute[] {
   const cacheable = (document: object, contentType = 'application/json') =>
     withHeaders(jsonBody(200, document, { contentType }), { 'cache-control': 'public, max-age=3600' });

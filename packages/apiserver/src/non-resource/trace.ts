@@ -13,7 +13,8 @@ const SERVICES = { group: '', resource: 'services', kind: 'Service' } as const;
 /**
  * Returns the `/debug/traces` route. Reading traces requires the `get` permission on this path.
  *
- * kube-proxy needs the `post` permission to report its work here, because that work causes no API writes that could be traced.
+ * kube-proxy needs the `post` permission to report its work here, because that work causes no API writes that
+ * could be traced.
  */
 export function traceRoute(ring: TraceRing, authorizer: Authorizer, clock: Clock): NonResourceRoute {
   return {

@@ -2,7 +2,9 @@ import { KUBERNETES_MINOR, KUBERNETES_VERSION } from '@kubelab/component-base';
 import { jsonBody } from '../respond/body.ts';
 import type { NonResourceRoute } from './handler.ts';
 
-/** The server version in the format that clients parse. The build metadata (`+kubelab`) identifies kubelab. */
+/**
+ * The server version in the format that clients parse. The build metadata (`+kubelab`) identifies kubelab.
+ */
 export const VERSION = {
   major: '1',
   minor: String(KUBERNETES_MINOR),

@@ -1,4 +1,7 @@
-/** `/statusz` shows the status of this process, and `/flagz` shows its flags. Both return plain text, or API objects on request. */
+/**
+ * `/statusz` shows the status of this process, and `/flagz` shows its flags. Both return plain text, or API
+ * objects on request.
+ */
 import { errors } from '@kubelab/api';
 import { KUBERNETES_VERSION } from '@kubelab/component-base';
 import { acceptedClauses } from '../core/media-type.ts';
@@ -72,8 +75,8 @@ function twoDigits(number: number): string {
 }
 
 /**
- * Builds the response, which is plain text by default. JSON or YAML is only returned if the `Accept` header explicitly names the kind and
- * version, because their format may change between versions.
+ * Builds the response, which is plain text by default. JSON or YAML is only returned if the `Accept` header
+ * explicitly names the kind and version, because their format may change between versions.
  */
 function answer(
   { headers }: ApiRequest,

@@ -5,8 +5,8 @@ import type { ResourceCache } from '../cache/resource-cache.ts';
 import type { Objects } from './objects.ts';
 
 /**
- * Reads objects from the cache for the server's own use: admission, authorizers and allocators. Use `fresh` where stale data could wrongly
- * reject a request.
+ * Reads objects from the cache for the server's own use: admission, authorizers and allocators. Use `fresh`
+ * where stale data could wrongly reject a request.
  */
 export class Lookup {
   readonly #objects: Objects;
@@ -33,7 +33,10 @@ export class Lookup {
       .map((entry) => entry.object as T);
   }
 
-  /** Like `get`, but if the object is missing or fails `isGood`, waits for the cache to catch up with etcd and checks again. */
+  /**
+   * Like `get`, but if the object is missing or fails `isGood`, waits for the cache to catch up with etcd and
+   * checks again.
+   */
   async fresh<T extends KubeObject>(
     type: ResourceType<T>,
     key: string,
@@ -49,7 +52,10 @@ export class Lookup {
 
 type BuiltIn = Pick<ResourceType, 'group' | 'version' | 'resource'>;
 
-/** Returns the ServedResource for a built-in type. The result is memoized, because admission looks it up many times per request. */
+/**
+ * Returns the ServedResource for a built-in type. The result is memoized, because admission looks it up many
+ * times per request.
+ */
 export const served = oncePer(
   (type: BuiltIn): ServedResource =>
     must(findResource(type.group, type.version, type.resource), type.resource),

@@ -11,8 +11,8 @@ import type { CacheEntry } from '../cache/entry.ts';
 import type { WatchFilter } from '../cache/watcher.ts';
 
 /**
- * Indexes pods by `spec.nodeName`, so that a kubelet's list does not scan all pods, and a pod's change is not offered to every kubelet's
- * watch.
+ * Indexes pods by `spec.nodeName`, so that a kubelet's list does not scan all pods, and a pod's change is not
+ * offered to every kubelet's watch.
  */
 export const BY_NODE = 'spec.nodeName';
 
@@ -20,11 +20,17 @@ export const BY_NODE = 'spec.nodeName';
 export interface Selection extends WatchFilter {
   /** Whether a label or field selector filters the objects further, after they have been selected by key. */
   readonly isNarrowed: boolean;
-  /** Evaluates the field selectors on a custom resource's own fields. The object must first be converted to the requested API version. */
+  /**
+   * Evaluates the field selectors on a custom resource's own fields. The object must first be converted to
+   * the requested API version.
+   */
   readonly matchesView?: ((view: CacheEntry) => boolean) | undefined;
 }
 
-/** Builds a Selection from the label and field selectors. Throws ApiError 400 if a selector is invalid or references an unknown field. */
+/**
+ * Builds a Selection from the label and field selectors. Throws ApiError 400 if a selector is invalid or
+ * references an unknown field.
+ */
 export function selectionOf(
   resource: ServedResource,
   namespace: string,

@@ -1,10 +1,15 @@
-/** All resources that this server serves: the built-in ones, and custom resources that are added at run time. */
+/**
+ * All resources that this server serves: the built-in ones, and custom resources that are added at run time.
+ */
 import { groupVersion } from '@kubelab/api';
 import { addDefinition, type Definition, removeDefinition, type ServedResource } from '@kubelab/api/server';
 
 export interface ServedKind {
   readonly resources: readonly ServedResource[];
-  /** The kind's schema definitions, keyed by name. Code that registers them in the schema table must also unregister them. */
+  /**
+   * The kind's schema definitions, keyed by name. Code that registers them in the schema table must also
+   * unregister them.
+   */
   readonly definitions: ReadonlyMap<string, () => Definition>;
 }
 
@@ -25,7 +30,10 @@ export class Served {
     for (const resource of builtIn.toReversed()) this.#byPlural.set(pathOf(resource), resource);
   }
 
-  /** Increases whenever the served resources change, so that callers can tell when a cached document is outdated. */
+  /**
+   * Increases whenever the served resources change, so that callers can tell when a cached document is
+   * outdated.
+   */
   get version(): number {
     return this.#version;
   }
@@ -40,7 +48,10 @@ export class Served {
     return this.#byPlural.get(`${groupVersion(group, version)}/${plural}`);
   }
 
-  /** Like `find`, but syncs the cache and retries on a miss, because the CRD may have just been established through another API server. */
+  /**
+   * Like `find`, but syncs the cache and retries on a miss, because the CRD may have just been established
+   * through another API server.
+   */
   async findFresh(group: string, version: string, plural: string): Promise<ServedResource | undefined> {
     const known = this.find(group, version, plural);
     if (known !== undefined || !group.includes('.')) return known;

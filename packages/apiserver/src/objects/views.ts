@@ -8,7 +8,9 @@ import { Change, type EventSource, type OutEvent, type WatchEnd } from '../cache
 import type { Outcome } from '../request/messages.ts';
 import { waitOutside } from '../request/outside-waits.ts';
 
-/** A cache of the conversion results that did not need a webhook, keyed by entry and then by target schema. */
+/**
+ * A cache of the conversion results that did not need a webhook, keyed by entry and then by target schema.
+ */
 const views = new WeakMap<CacheEntry, Map<string, CacheEntry>>();
 /** Webhook conversions in progress. Concurrent readers of the same object share the result. */
 const inFlight = new WeakMap<CacheEntry, Map<string, PartOfBatch>>();
@@ -16,7 +18,10 @@ interface PartOfBatch {
   readonly batch: Promise<readonly CacheEntry[]>;
   readonly index: number;
 }
-/** The size limits for one batch of objects sent to a conversion webhook. The webhook's response is limited to 3 MiB. */
+/**
+ * The size limits for one batch of objects sent to a conversion webhook. The webhook's response is limited to
+ * 3 MiB.
+ */
 const BATCH_OBJECTS_MAX = 500;
 const BATCH_BYTES_MAX = 1024 * 1024;
 /** A stored object's `kind` and `apiVersion` appear within this many bytes of its start. */
@@ -129,7 +134,8 @@ export async function toStored({ conversion }: ServedResource, object: KubeObjec
   if (conversion === undefined) return object;
   const isReset = object.metadata.managedFields?.length === 0;
   const stored = await conversion.toStored(object);
-  // Conversion drops empty lists, but an empty `managedFields` must be kept, because it clears the managed fields.
+  // Conversion drops empty lists, but an empty `managedFields` must be kept, because it clears the managed
+  // fields.
   return isReset ? { ...stored, metadata: { ...stored.metadata, managedFields: [] } } : stored;
 }
 
@@ -196,7 +202,8 @@ class ConvertedWatch implements EventSource {
 
   async #converted(events: readonly OutEvent[]): Promise<OutEvent[]> {
     const matches = this.#matches;
-    // The previous state is only needed with a selector, to tell whether an object has started or stopped matching.
+    // The previous state is only needed with a selector, to tell whether an object has started or stopped
+    // matching.
     const entries = events.flatMap((event) => {
       if (!('entry' in event)) return [];
       return matches === undefined || event.previous === undefined

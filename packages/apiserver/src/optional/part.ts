@@ -8,8 +8,9 @@ import type { Lookup } from '../objects/lookup.ts';
 import type { Store } from '../store/store.ts';
 
 /**
- * The hooks through which an optional feature extends the server. Each feature has a small `part.ts`, which only imports the feature's
- * other files when a flag or request needs them. `F` is the type of the parsed flags that the feature reads.
+ * The hooks through which an optional feature extends the server. Each feature has a small `part.ts`, which
+ * only imports the feature's other files when a flag or request needs them. `F` is the type of the parsed
+ * flags that the feature reads.
  */
 export interface OptionalPart<F = object> {
   readonly flags?: FlagSpecs;
@@ -22,13 +23,16 @@ export interface OptionalPart<F = object> {
   ): Promise<void>;
   /** Creates an authenticator for ID tokens, whose issuers the caller sets instead of flags. */
   createIssuers?(context: Context<F>): Promise<Issuers>;
-  /** Returns an admission plugin that checks whether the user may make a write. No flag can disable this plugin. */
+  /**
+   * Returns an admission plugin that checks whether the user may make a write. No flag can disable this
+   * plugin.
+   */
   guard?(context: Context<F> & { readonly lookup: Lookup; readonly authorizer: Authorizer }): AdmissionPlugin;
   /** An API group that is only served if the admission plugin from `guard` is installed. */
   readonly guardedGroup?: string;
   /**
-   * Reports whether the volume needs a service account token with this audience. If so, the pod's kubelet may request that token. Throws
-   * an Error if an object that decides this is missing.
+   * Reports whether the volume needs a service account token with this audience. If so, the pod's kubelet may
+   * request that token. Throws an Error if an object that decides this is missing.
    */
   needsToken?(volume: Volume, pod: Pod, audience: string, lookup: Lookup): Promise<boolean>;
 }

@@ -25,7 +25,8 @@ export function* clientConfigErrors(
 }
 
 function* urlErrors(url: string, field: string): Generator<FieldError> {
-  // Parse with a regular expression, because Go accepts URLs without a scheme or host, and upstream reports which part is missing.
+  // Parse with a regular expression, because Go accepts URLs without a scheme or host, and upstream reports
+  // which part is missing.
   const parts =
     /^(?:([A-Za-z][\w+.-]*):)?(?:\/\/(?:([^/?#@]*)@)?([^/?#]*))?[^?#]*(?:\?([^#]*))?(?:#(.*))?$/s.exec(url);
   const [, scheme = '', user, host = '', query = '', fragment = ''] = parts ?? [];

@@ -1,11 +1,17 @@
-/** The credentials that are sent to admission webhooks, from the kubeconfig that a `WebhookAdmissionConfiguration` names. */
+/**
+ * The credentials that are sent to admission webhooks, from the kubeconfig that a
+ * `WebhookAdmissionConfiguration` names.
+ */
 import { dirname, isAbsolute, resolve } from 'node:path';
 import { type Credentials, credentialsOf, readKubeconfig } from './json-client.ts';
 
 /** Returns the credentials for a webhook's URL, if there are any. */
 export type WebhookCredentials = (url: URL) => Credentials | undefined;
 
-/** Each user in the kubeconfig is named after the hosts that it applies to, such as `hook.shop.svc:8443`, `*.shop.svc` or `*`. */
+/**
+ * Each user in the kubeconfig is named after the hosts that it applies to, such as `hook.shop.svc:8443`,
+ * `*.shop.svc` or `*`.
+ */
 export function webhookCredentialsOf(value: unknown, readFile: (path: string) => Buffer): WebhookCredentials {
   const { kubeConfigFile = '' } = (value ?? {}) as { kubeConfigFile?: string };
   if (kubeConfigFile === '') return () => undefined;

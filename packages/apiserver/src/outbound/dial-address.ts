@@ -6,8 +6,9 @@ import { type DeepReadonly, errors, type Pod } from '@kubelab/api';
 const CONNECT_TIMEOUT_MS = 10_000;
 
 /**
- * Loopback, link-local, multicast and unspecified addresses. Upstream rejects them too, because they would expose services that are local
- * to the API server's machine. A `BlockList` also matches the IPv6 form of an IPv4 address.
+ * Loopback, link-local, multicast and unspecified addresses. Upstream rejects them too, because they would
+ * expose services that are local to the API server's machine. A `BlockList` also matches the IPv6 form of an
+ * IPv4 address.
  */
 const FORBIDDEN = new BlockList();
 for (const range of [
@@ -38,8 +39,8 @@ export async function dialAddress(host: string, port: number, signal: AbortSigna
 }
 
 /**
- * Connects to a pod that represents a built-in component. No kubelet runs such a pod, so the API server connects directly to the
- * component's process.
+ * Connects to a pod that represents a built-in component. No kubelet runs such a pod, so the API server
+ * connects directly to the component's process.
  */
 export async function dialMember({ metadata, status }: DeepReadonly<Pod>, port: number, signal: AbortSignal) {
   const host = metadata.namespace === 'kube-system' ? status?.podIP : undefined;

@@ -35,8 +35,8 @@ interface Named {
 }
 
 /**
- * Reads the server URL and credentials from a kubeconfig, using `readFile` for the files that it references. Throws an Error if the
- * kubeconfig contains no server.
+ * Reads the server URL and credentials from a kubeconfig, using `readFile` for the files that it references.
+ * Throws an Error if the kubeconfig contains no server.
  */
 export function remoteOf(kubeconfig: string | Uint8Array, readFile: ReadFile): Remote {
   const { clusters, users, context } = readKubeconfig(kubeconfig);
@@ -110,7 +110,10 @@ export class JsonClient {
     });
   }
 
-  /** Sends a POST if there is a body, and a GET otherwise. Throws an Error unless the response is successful and is JSON. */
+  /**
+   * Sends a POST if there is a body, and a GET otherwise. Throws an Error unless the response is successful
+   * and is JSON.
+   */
   async ask(timeoutMs: number, body?: unknown, url = this.#remote.url): Promise<unknown> {
     const text = await this.send(timeoutMs, body, url);
     try {
@@ -120,7 +123,10 @@ export class JsonClient {
     }
   }
 
-  /** Like `ask`, but tries up to five times within `timeoutMs` if the server is overloaded, fails or resets the connection. */
+  /**
+   * Like `ask`, but tries up to five times within `timeoutMs` if the server is overloaded, fails or resets
+   * the connection.
+   */
   async askWithRetries<Answer>(
     timeoutMs: number,
     body: unknown,

@@ -24,8 +24,9 @@ const TEXTS: Readonly<Record<number, string>> = {
 const TEXT_LENGTH_MAX = 2048;
 
 /**
- * Builds the error that upstream's client would return for a failed response. If the body is a Status, its message is used. Otherwise the
- * message depends on the status code, and includes the body text for some codes.
+ * Builds the error that upstream's client would return for a failed response. If the body is a Status, its
+ * message is used. Otherwise the message depends on the status code, and includes the body text for some
+ * codes.
  */
 export function responseError(code: number, contentType: string, body: string): ResponseError {
   const isText = contentType === '' || contentType.startsWith('text/');

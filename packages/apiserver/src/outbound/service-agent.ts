@@ -27,7 +27,8 @@ export class TrustingAgent extends Agent {
   override createConnection(options: object, callback?: Connected): undefined {
     this.connect(options).then(
       (socket) => callback?.(null, socket),
-      // The cast is needed because the callback's type requires a stream argument even when an error is passed.
+      // The cast is needed because the callback's type requires a stream argument even when an error is
+      // passed.
       (error: unknown) => (callback as ((error: unknown) => void) | undefined)?.(error),
     );
     return undefined;
@@ -39,8 +40,8 @@ export class TrustingAgent extends Agent {
 }
 
 /**
- * An HTTPS agent that connects to one of a Service's endpoints using `dial`. The server's certificate must be valid for
- * `<service>.<namespace>.svc`.
+ * An HTTPS agent that connects to one of a Service's endpoints using `dial`. The server's certificate must be
+ * valid for `<service>.<namespace>.svc`.
  */
 export class ServiceAgent extends TrustingAgent {
   readonly #service: ServicePort;

@@ -1,7 +1,8 @@
 /**
- * TLS connections to webhooks and aggregated API servers. Certificates are verified the way Go does it, because they were made for Go
- * clients. OpenSSL, which Node uses, differs in three ways:
- * - It requires a chain up to a self-signed root. Go accepts any certificate in the bundle, such as an intermediate CA.
+ * TLS connections to webhooks and aggregated API servers. Certificates are verified the way Go does it,
+ * because they were made for Go clients. OpenSSL, which Node uses, differs in three ways:
+ * - It requires a chain up to a self-signed root. Go accepts any certificate in the bundle, such as an
+ *   intermediate CA.
  * - It regards a certificate as self-signed if subject and issuer are equal, even if both are empty.
  * - It accepts the common name of a certificate without subjectAltName, which Go rejects.
  */
@@ -65,7 +66,10 @@ export function connectTrusted(options: ConnectionOptions, nowMs: () => number):
   });
 }
 
-/** Returns an error if the server's certificate is untrusted (with OpenSSL's error code) or does not match the host name. */
+/**
+ * Returns an error if the server's certificate is untrusted (with OpenSSL's error code) or does not match the
+ * host name.
+ */
 function refusal(socket: TLSSocket, options: ConnectionOptions, nowMs: number): Error | undefined {
   const { authorized, authorizationError: code } = socket;
   const failed = authorized ? undefined : String(code);
@@ -77,8 +81,8 @@ function refusal(socket: TLSSocket, options: ConnectionOptions, nowMs: number): 
 }
 
 /**
- * Verifies a certificate whose subject is the same as its CA's subject. OpenSSL cannot do this, because it mistakes such a certificate for
- * a self-signed one.
+ * Verifies a certificate whose subject is the same as its CA's subject. OpenSSL cannot do this, because it
+ * mistakes such a certificate for a self-signed one.
  */
 function sameSubjectFailure(
   peer: X509Certificate | undefined,

@@ -26,7 +26,10 @@ export class WebhookClient {
     this.#deps = deps;
   }
 
-  /** Posts the body to a webhook. Error messages match those of Go's HTTP client, which users know from Kubernetes. */
+  /**
+   * Posts the body to a webhook. Error messages match those of Go's HTTP client, which users know from
+   * Kubernetes.
+   */
   async post(
     config: WebhookClientConfig,
     body: string,
@@ -34,12 +37,13 @@ export class WebhookClient {
     credentials?: WebhookCredentials,
   ): Promise<unknown> {
     const url = urlOf(config);
-    // Remove duplicate and trailing slashes, as Go's client does. envtest relies on this, because it uses URLs such as
-    // https://host//validate.
+    // Remove duplicate and trailing slashes, as Go's client does. envtest relies on this, because it uses
+    // URLs such as https://host//validate.
     url.pathname = url.pathname.replaceAll(/\/+/g, '/').replace(/\/$/, '');
     url.searchParams.set('timeout', `${Math.ceil(timeoutSeconds)}s`);
     const signal = AbortSignal.timeout(Math.ceil(timeoutSeconds * 1000));
-    // As in Kubernetes, error messages include the default port 443 if the webhook is configured with a Service, but not with a URL.
+    // As in Kubernetes, error messages include the default port 443 if the webhook is configured with a
+    // Service, but not with a URL.
     const shownUrl =
       config.service !== undefined && url.port === '' ? url.href.replace('.svc/', '.svc:443/') : url.href;
     const failed = (why: string) => new Error(`failed to call webhook: Post "${shownUrl}": ${why}`);

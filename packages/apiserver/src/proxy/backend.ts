@@ -40,7 +40,10 @@ export function parseTarget(text: string, kind: string): Target {
   return { scheme: scheme === 'https' ? 'https' : 'http', name, port };
 }
 
-/** Returns the backend for a `…/proxy` request to a pod, Service or node. Throws an ApiError if there is no backend. */
+/**
+ * Returns the backend for a `…/proxy` request to a pod, Service or node. Throws an ApiError if there is no
+ * backend.
+ */
 export function backendOf({ info }: Call, deps: BackendDeps): Promise<Backend> {
   const target = parseTarget(info.name, info.resource.replace(/s$/, ''));
   if (info.resource === 'pods') return podBackend(info.namespace, target, deps);
@@ -86,7 +89,10 @@ async function serviceBackend(namespace: string, target: Target, deps: BackendDe
   );
 }
 
-/** Returns the backend for a node. The API server presents its client certificate to the kubelet port, but not to other ports. */
+/**
+ * Returns the backend for a node. The API server presents its client certificate to the kubelet port, but not
+ * to other ports.
+ */
 function nodeBackend(
   { scheme, name, port }: Target,
   asked: string,
@@ -104,8 +110,8 @@ function nodeBackend(
 }
 
 /**
- * Wraps `dial` in TLS if the scheme is https. Pod and Service certificates are not verified, because the API server does not know which
- * certificates to trust.
+ * Wraps `dial` in TLS if the scheme is https. Pod and Service certificates are not verified, because the API
+ * server does not know which certificates to trust.
  */
 function throughTls(scheme: 'http' | 'https', dial: Backend['connect']): Backend {
   if (scheme === 'http') return { connect: dial };

@@ -15,9 +15,10 @@ export type DialPod = (
 ) => Promise<Duplex>;
 
 /**
- * Returns a function that connects to pods. API servers have no route to pods, so each connection is port-forwarded through the pod's
- * kubelet. The kubelet dials the pod's IP address as upstream's API server would, so a server that only listens on the pod's `localhost`
- * is not reached. Errors after connecting are emitted on the stream.
+ * Returns a function that connects to pods. API servers have no route to pods, so each connection is
+ * port-forwarded through the pod's kubelet. The kubelet dials the pod's IP address as upstream's API server
+ * would, so a server that only listens on the pod's `localhost` is not reached. Errors after connecting are
+ * emitted on the stream.
  */
 export function podDialer(deps: { readonly kubelets: KubeletClient; readonly lookup: Lookup }): DialPod {
   return async (pod, port, signal, ip = '') => {

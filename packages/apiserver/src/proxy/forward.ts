@@ -10,8 +10,8 @@ import type { Backend } from './backend.ts';
 import { linkRewriter, proxiedUrl } from './links.ts';
 
 /**
- * Headers that are not forwarded. Credentials and impersonation headers are only for the API server, and `framingOf` sets Content-Length
- * separately.
+ * Headers that are not forwarded. Credentials and impersonation headers are only for the API server, and
+ * `framingOf` sets Content-Length separately.
  */
 const WITHHELD = /^(:|authorization$|impersonate-|x-remote-|x-forwarded-(uri|host|proto)$|content-length$)/;
 
@@ -29,12 +29,16 @@ export function proxyPath(path: string): ProxyPath {
   return { prefix: path.slice(0, end), rest: path.slice(end) };
 }
 
-/** Forwards a request of any method and streams the response. Links in HTML pages are rewritten to go through the proxy. */
+/**
+ * Forwards a request of any method and streams the response. Links in HTML pages are rewritten to go through
+ * the proxy.
+ */
 export async function forwardRequest(request: ApiRequest, backend: Backend): Promise<Outcome> {
   const { prefix, rest } = proxyPath(request.path);
   const query = request.query.toString();
   if (rest === '' && (request.method === 'GET' || request.method === 'HEAD')) {
-    // Redirect to the path with a trailing slash. Without it, relative links in the page would replace the last path segment.
+    // Redirect to the path with a trailing slash. Without it, relative links in the page would replace the
+    // last path segment.
     const location = `${prefix}/${query === '' ? '' : `?${query}`}`;
     return { kind: 'stream', code: 301, headers: { location }, body: nothing() };
   }
@@ -70,8 +74,9 @@ export async function forwardRequest(request: ApiRequest, backend: Backend): Pro
 async function* nothing(): AsyncGenerator<Uint8Array> {}
 
 /**
- * Returns the Content-Length or Transfer-Encoding header for the request body. Node only adds these automatically for POST, PUT and PATCH.
- * Without either header, the backend would read the body as the next request.
+ * Returns the Content-Length or Transfer-Encoding header for the request body. Node only adds these
+ * automatically for POST, PUT and PATCH. Without either header, the backend would read the body as the next
+ * request.
  */
 function framingOf({ stream, headers }: ApiRequest): Record<string, string> {
   const length = headers['content-length'];

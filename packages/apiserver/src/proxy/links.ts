@@ -38,8 +38,8 @@ const ATTRIBUTE = /([\w-]+)(\s*=\s*)(?:"([^"]*)"|'([^']*)'|([^\s"'>]+))/g;
 const TAG_LENGTH_MAX = 64 * 1024;
 
 /**
- * Rewrites an absolute path on the backend so that it goes through the proxy. URLs on other hosts are returned unchanged. Relative paths
- * are also unchanged, because they already go through the proxy.
+ * Rewrites an absolute path on the backend so that it goes through the proxy. URLs on other hosts are
+ * returned unchanged. Relative paths are also unchanged, because they already go through the proxy.
  */
 export function proxiedUrl(url: string, prefix: string, host: string): string {
   const [, , authority, rest = ''] = /^(https?:)?\/\/([^/?#]*)(.*)$/i.exec(url) ?? [url, '', undefined, url];
@@ -68,8 +68,8 @@ export function rewriteLinks(html: string, prefix: string, host: string): string
 }
 
 /**
- * Returns a stream that rewrites the links in an HTML page. It decodes the page as Latin-1, which preserves every byte regardless of the
- * actual encoding.
+ * Returns a stream that rewrites the links in an HTML page. It decodes the page as Latin-1, which preserves
+ * every byte regardless of the actual encoding.
  */
 export function linkRewriter(prefix: string, host: string): Transform {
   let pending = '';

@@ -57,7 +57,10 @@ export async function applyObject(call: Call, registry: Registry, patch: unknown
   }
 }
 
-/** Formats an unknown field as a `field not declared in schema` error, because deployment tools look for that wording. */
+/**
+ * Formats an unknown field as a `field not declared in schema` error, because deployment tools look for that
+ * wording.
+ */
 function undeclared(text: string): string {
   return text.replace(/^unknown field "(.*)"$/s, '.$1: field not declared in schema');
 }

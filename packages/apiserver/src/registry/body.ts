@@ -10,8 +10,8 @@ import {
 import type { Call } from './call.ts';
 
 /**
- * Decodes the request's body as an object of the path's kind. `fieldValidation` decides whether unknown fields are dropped, reported or
- * rejected.
+ * Decodes the request's body as an object of the path's kind. `fieldValidation` decides whether unknown
+ * fields are dropped, reported or rejected.
  */
 export async function objectOfBody(call: Call, into: ServedResource): Promise<KubeObject> {
   const decoded = decodeObject(await call.request.body(), call.request.headers['content-type'], { into });
@@ -35,8 +35,8 @@ export async function bodyAs<T extends object>(call: Call, definitionName: strin
 }
 
 /**
- * Parses the body of a PATCH. Duplicate fields are reported here for server-side apply. For other patch types, duplicates are reported
- * later, together with unknown fields.
+ * Parses the body of a PATCH. Duplicate fields are reported here for server-side apply. For other patch
+ * types, duplicates are reported later, together with unknown fields.
  */
 export async function patchOfBody(call: Call): Promise<Patch> {
   const patch = parsePatch(await call.request.body(), call.request.headers['content-type']);
@@ -49,8 +49,8 @@ export async function patchOfBody(call: Call): Promise<Patch> {
 }
 
 /**
- * Handles unknown and duplicate fields according to `fieldValidation`. `Ignore` drops them silently. `Warn` (the default) drops them with a
- * warning. `Strict` rejects the request with the error from `refuse`.
+ * Handles unknown and duplicate fields according to `fieldValidation`. `Ignore` drops them silently. `Warn`
+ * (the default) drops them with a warning. `Strict` rejects the request with the error from `refuse`.
  */
 export function checkUnknown(
   { query, warnings }: Pick<Call, 'query' | 'warnings'>,
@@ -71,7 +71,10 @@ function strictErrors(messages: readonly string[]): readonly string[] {
   return ofYaml === undefined ? others : [['yaml: unmarshal errors:', ...ofYaml].join('\n  '), ...others];
 }
 
-/** Reports whether `dryRun=All` is set. Throws for any other value, so that an intended dry run never writes by mistake. */
+/**
+ * Reports whether `dryRun=All` is set. Throws for any other value, so that an intended dry run never writes
+ * by mistake.
+ */
 export function isDryRun(values: readonly string[], optionsKind = 'CreateOptions'): boolean {
   const asked = values.filter((value) => value !== '');
   const wrong = asked.find((value) => value !== 'All');
@@ -90,7 +93,10 @@ export function withMetadata(object: KubeObject): KubeObject {
   return { kind, apiVersion, metadata: named, ...rest };
 }
 
-/** Returns the field manager's name: the `fieldManager` query parameter, or else the User-Agent up to its first slash. */
+/**
+ * Returns the field manager's name: the `fieldManager` query parameter, or else the User-Agent up to its
+ * first slash.
+ */
 export function fieldManagerOf({ query, request }: Pick<Call, 'query' | 'request'>): string {
   const given = query.get('fieldManager') ?? '';
   return (

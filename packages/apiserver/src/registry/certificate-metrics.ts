@@ -17,7 +17,10 @@ const HONORED = counter(
 const BACKDATE_SECONDS = 300;
 const TOLERANCE = 0.05;
 
-/** Counts the certificates that were issued for a request with `expirationSeconds`, and those that got the requested lifetime. */
+/**
+ * Counts the certificates that were issued for a request with `expirationSeconds`, and those that got the
+ * requested lifetime.
+ */
 export class CertificateMetrics {
   readonly #metrics: Metrics;
 

@@ -30,7 +30,8 @@ export async function deleteObject(call: Call, registry: Registry): Promise<Outc
   checkDeletable(call.resource, call.info.name);
   for (const text of deletionWarnings(call.resource, options)) call.warnings.add(text);
   const { entry, type } = await deleteByKey(call, registry, keyOfCall(call), options);
-  // As in upstream, return 202 only if the object still exists and the client sent the deprecated `orphanDependents: false`.
+  // As in upstream, return 202 only if the object still exists and the client sent the deprecated
+  // `orphanDependents: false`.
   if (type !== 'delete' && options.orphanDependents === false) return { kind: 'entry', code: 202, entry };
   if (type !== 'delete' || call.resource.rules.deletion?.answersWithObject === true)
     return { kind: 'entry', code: 200, entry };

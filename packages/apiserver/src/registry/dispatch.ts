@@ -18,7 +18,10 @@ const ON_COLLECTION = new Set(['create']);
 /** For these verbs, the name may come from a field selector instead of the path. */
 const MAY_SELECT = new Set(['list', 'watch', 'deletecollection']);
 
-/** These verbs need a namespace in the path, so that a single request cannot delete the objects of all namespaces. */
+/**
+ * These verbs need a namespace in the path, so that a single request cannot delete the objects of all
+ * namespaces.
+ */
 const IN_ONE_NAMESPACE = new Set(['create', 'deletecollection']);
 
 const NO_WATCH_LIST = forbidden(
@@ -43,7 +46,8 @@ export async function dispatch(call: Call, registry: Registry, handlers: Handler
 
 function allowsStoredVerb({ resource, subresource, info }: Call): boolean {
   const verbs = subresource === undefined ? resource.verbs : subresource.verbs;
-  // A create request must use the collection's path, and a request that changes an object must use the object's path.
+  // A create request must use the collection's path, and a request that changes an object must use the
+  // object's path.
   const isWrongPath =
     subresource === undefined &&
     (((info.name === '') !== ON_COLLECTION.has(info.verb) && !MAY_SELECT.has(info.verb)) ||
@@ -76,7 +80,10 @@ async function dispatchStored(call: Call, registry: Registry): Promise<Outcome> 
   }
 }
 
-/** One handler serves the `scale` subresource of every kind, because each kind's rules define which fields it uses. */
+/**
+ * One handler serves the `scale` subresource of every kind, because each kind's rules define which fields it
+ * uses.
+ */
 export const ANY_SCALE = '*/scale';
 
 function handlerKey({ resource, subresource }: Call): string {

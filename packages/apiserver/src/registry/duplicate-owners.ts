@@ -4,7 +4,10 @@ import type { Call } from './call.ts';
 const ADVICE =
   'API server dedups owner references in 1.20+, and may reject such requests as early as 1.24; please fix your requests';
 
-/** Removes owner references that are identical to an earlier one, and warns the client. References that only share a UID are kept. */
+/**
+ * Removes owner references that are identical to an earlier one, and warns the client. References that only
+ * share a UID are kept.
+ */
 export function dropDuplicateOwnerReferences(
   call: Call,
   { metadata }: KubeObject,

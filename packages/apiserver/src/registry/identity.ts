@@ -1,4 +1,7 @@
-/** Checks that a written object's name, resourceVersion and deletion fields are consistent with the path and the stored object. */
+/**
+ * Checks that a written object's name, resourceVersion and deletion fields are consistent with the path and
+ * the stored object.
+ */
 import { errors, type FieldError, invalid, type KubeObject } from '@kubelab/api';
 import { allowsUnconditionalUpdate } from '@kubelab/api/server';
 import type { Call } from './call.ts';
@@ -15,8 +18,8 @@ export function checkName({ info }: Pick<Call, 'info'>, name: string | undefined
 }
 
 /**
- * If an update omits the resourceVersion or sets it to 0, fills in the stored one. If the kind does not allow such unconditional updates,
- * throws 422.
+ * If an update omits the resourceVersion or sets it to 0, fills in the stored one. If the kind does not allow
+ * such unconditional updates, throws 422.
  */
 export function settleVersion({ resource, info }: Call, { metadata }: KubeObject, old: KubeObject): void {
   if (metadata.resourceVersion && metadata.resourceVersion !== '0') return;
@@ -27,7 +30,10 @@ export function settleVersion({ resource, info }: Call, { metadata }: KubeObject
   metadata.resourceVersion = old.metadata.resourceVersion;
 }
 
-/** Throws ApiError 422 if an update sets or changes the deletion timestamp or grace period. Omitting them changes nothing. */
+/**
+ * Throws ApiError 422 if an update sets or changes the deletion timestamp or grace period. Omitting them
+ * changes nothing.
+ */
 export function refuseDeletionMarks(
   { resource, info }: Call,
   { metadata }: KubeObject,

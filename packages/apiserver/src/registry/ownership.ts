@@ -1,4 +1,7 @@
-/** Tracks field ownership during a write. While a write is processed, `metadata.managedFields` is kept separate from the object. */
+/**
+ * Tracks field ownership during a write. While a write is processed, `metadata.managedFields` is kept
+ * separate from the object.
+ */
 import type { KubeObject } from '@kubelab/api';
 import { type ApplyOptions, areSoundEntries, type ServedResource, trackUpdate } from '@kubelab/api/server';
 import { type Clock, rfc3339 } from '@kubelab/component-base';
@@ -17,15 +20,18 @@ export function takeManagedFields(object: KubeObject): ManagedFields {
   return managedFields;
 }
 
-/** Returns a shallow copy of the object with these managed fields. Pass `undefined` to retain the stored managed fields. */
+/**
+ * Returns a shallow copy of the object with these managed fields. Pass `undefined` to retain the stored
+ * managed fields.
+ */
 export function withManagedFields(object: KubeObject, managedFields: ManagedFields): KubeObject {
   if (managedFields === undefined) return object;
   return { ...object, metadata: { ...object.metadata, managedFields } };
 }
 
 /**
- * Lets admission read and replace a write's managed fields. `found` is undefined if those of `current` stay as they are. The returned
- * function gives the result in the same form.
+ * Lets admission read and replace a write's managed fields. `found` is undefined if those of `current` stay
+ * as they are. The returned function gives the result in the same form.
  */
 export function exposeManagedFields(
   attributes: Attributes,
@@ -48,11 +54,11 @@ export function trackingOf(call: Call, clock: Clock): Omit<ApplyOptions, 'force'
 }
 
 /**
- * Computes the managed fields for an update from `current` to `object`, before admission and strategies run. Returns undefined if the
- * managed fields are unchanged.
+ * Computes the managed fields for an update from `current` to `object`, before admission and strategies run.
+ * Returns undefined if the managed fields are unchanged.
  *
- * `sent` is the `managedFields` list in the request. A valid list replaces the stored one, which is how kubectl migrates to server-side
- * apply. An empty list resets the managed fields. Any other value is ignored.
+ * `sent` is the `managedFields` list in the request. A valid list replaces the stored one, which is how
+ * kubectl migrates to server-side apply. An empty list resets the managed fields. Any other value is ignored.
  */
 export function ownersAfterUpdate(
   resource: ServedResource,

@@ -30,13 +30,17 @@ export async function getObject(call: Call, objects: Objects): Promise<CacheEntr
   throw errors.notFound(call.resource, call.info.name);
 }
 
-/** Throws ApiError 500 for a value that cannot be decrypted, so that it is not mistaken for a missing or empty one. */
+/**
+ * Throws ApiError 500 for a value that cannot be decrypted, so that it is not mistaken for a missing or empty
+ * one.
+ */
 export function refuseUnreadable(reason: string | undefined): void {
   if (reason !== undefined) throw errors.internalError(reason);
 }
 
 /**
- * Waits until the cache is recent enough for the request's `resourceVersion`. Throws a 504 error if the cache does not catch up in time.
+ * Waits until the cache is recent enough for the request's `resourceVersion`. Throws a 504 error if the cache
+ * does not catch up in time.
  */
 export async function reach(objects: Objects, rule: VersionRule): Promise<void> {
   switch (rule.type) {
@@ -87,7 +91,10 @@ interface PageRequest {
   readonly sinceMs: number;
 }
 
-/** Reads one page of a list from the cache. `changed` has the state at `at.revision` of the objects that have changed since. */
+/**
+ * Reads one page of a list from the cache. `changed` has the state at `at.revision` of the objects that have
+ * changed since.
+ */
 async function pageNow(
   call: Call,
   objects: Objects,
@@ -98,7 +105,8 @@ async function pageNow(
   refuseUnreadable(objects.of(call.resource).unreadableUnder(selection.key ?? selection.keyPrefix));
   const isSelected = (entry: CacheEntry) =>
     entry.key >= start && entry.key.startsWith(selection.keyPrefix) && selection.matches(entry);
-  // A list with a selector has no `remainingItemCount`, so the search can stop at the next page's first entry.
+  // A list with a selector has no `remainingItemCount`, so the search can stop at the next page's first
+  // entry.
   const canStop = options.limit > 0 && selection.isNarrowed && selection.matchesView === undefined;
   const found = Iterator.from(candidates(call, objects, at))
     .filter((entry) => !changed?.has(entry.key) && isSelected(entry))
@@ -121,7 +129,10 @@ async function selectedViews(
   return matchesView === undefined ? entries : (await entriesAs(resource, entries)).filter(matchesView);
 }
 
-/** Returns the cache entries that may match the selection, narrowed down by key, by index (the pods of one node) or by namespace. */
+/**
+ * Returns the cache entries that may match the selection, narrowed down by key, by index (the pods of one
+ * node) or by namespace.
+ */
 function candidates(call: Call, objects: Objects, { selection, start }: PageRequest): Iterable<CacheEntry> {
   const cache = objects.of(call.resource);
   if (selection.key !== undefined) return [cache.get(selection.key)].filter((entry) => entry !== undefined);
@@ -145,8 +156,8 @@ function page(found: readonly CacheEntry[], { options, selection, revision, sinc
 }
 
 /**
- * Reads a page at an exact revision. Usually the cache's history still has the changes since then. Otherwise the page is read
- * from etcd, which keeps the revision until it is compacted.
+ * Reads a page at an exact revision. Usually the cache's history still has the changes since then. Otherwise
+ * the page is read from etcd, which keeps the revision until it is compacted.
  */
 async function pageAt(call: Call, objects: Objects, at: PageRequest): Promise<Outcome> {
   const { selection, options, revision, start } = at;
@@ -156,12 +167,13 @@ async function pageAt(call: Call, objects: Objects, at: PageRequest): Promise<Ou
       ? objects.of(call.resource).changedSince(revision)
       : undefined;
   try {
-    // Read from etcd even if the cache has the data, because only etcd knows whether the revision is compacted. The resource may change
-    // during that read, so check the cache again afterwards.
+    // Read from etcd even if the cache has the data, because only etcd knows whether the revision is
+    // compacted. The resource may change during that read, so check the cache again afterwards.
     if (changesInCache()) await objects.rangeAt(call.resource, { from: start, to: `${start}\0`, revision });
     const changed = changesInCache();
     if (changed) return await pageNow(call, objects, at, changed);
-    // Read one extra entry to find where the next page starts. With a selector, the whole range has to be read.
+    // Read one extra entry to find where the next page starts. With a selector, the whole range has to be
+    // read.
     const limit = options.limit > 0 && !selection.isNarrowed ? options.limit + 1 : undefined;
     const { entries, count } = await objects.rangeAt(call.resource, { from: start, to, revision, limit });
     const found = entries.filter((entry) => selection.matches(entry));

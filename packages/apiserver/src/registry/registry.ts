@@ -16,6 +16,9 @@ export interface Registry {
   readonly certificates: CertificateMetrics;
   /** Allocators reserve and release etcd keys in the same transaction that writes the object. */
   readonly allocators: readonly Allocator[];
-  /** Admission checks that depend on the user, such as RBAC's rule that users cannot grant permissions that they do not hold. */
+  /**
+   * Admission checks that depend on the user, such as RBAC's rule that users cannot grant permissions that
+   * they do not hold.
+   */
   readonly guards: readonly AdmissionPlugin[];
 }

@@ -29,16 +29,22 @@ import {
 } from './ownership.ts';
 import type { Registry } from './registry.ts';
 
-/** How a write's managed fields are tracked. With `applied`, the new object already contains them. With `dropped`, they are removed. */
+/**
+ * How a write's managed fields are tracked. With `applied`, the new object already contains them. With
+ * `dropped`, they are removed.
+ */
 type Tracking = 'updated' | 'applied' | 'dropped';
 
 /**
- * Builds the updated object. `old` is a copy of the stored object without managed fields. `current` is the stored object's cache entry,
- * including managed fields.
+ * Builds the updated object. `old` is a copy of the stored object without managed fields. `current` is the
+ * stored object's cache entry, including managed fields.
  */
 type Make = (old: KubeObject, current: CacheEntry) => KubeObject;
 
-/** Replaces the stored object with the result of `make`, and retries if another write changed the object in between. */
+/**
+ * Replaces the stored object with the result of `make`, and retries if another write changed the object in
+ * between.
+ */
 export async function replace(
   call: Call,
   registry: Registry,
@@ -86,8 +92,9 @@ async function write(
           tracking,
         });
         if (dryRun && change.type === 'put') await registry.objects.checkClaims(change.with);
-        // Respond with the updated object even if it is not stored, because clients use the response for their next steps. This applies to
-        // a dry run, and to an update that deletes the object by removing its last finalizer.
+        // Respond with the updated object even if it is not stored, because clients use the response for
+        // their next steps. This applies to a dry run, and to an update that deletes the object by removing
+        // its last finalizer.
         if (change.type === 'delete') answer = unstored(object, current);
         else answer = dryRun && change.type === 'put' ? unstored(change.object, current) : undefined;
         stored = !dryRun && change.type === 'put' ? [object, current.object] : undefined;
@@ -131,8 +138,8 @@ async function decide(
   await registry.admission.admit(attributes);
   const managedFields = tracking === 'dropped' ? [] : managers();
   dropDuplicateOwnerReferences(call, object, 'admitted');
-  // Drop fields whose feature gate is disabled before `prepareForUpdate` runs. Otherwise they would count as a change and increment the
-  // generation.
+  // Drop fields whose feature gate is disabled before `prepareForUpdate` runs. Otherwise they would count as
+  // a change and increment the generation.
   registry.gated.dropDisabled(resource, object, old);
   prepareForUpdate(resource, object, copyJson(old), call.subresource?.name);
   stampTimes(resource, object, rfc3339(registry.objects.clock.now()), old);
@@ -160,16 +167,16 @@ function releaseOf(call: Call, registry: Registry, object: KubeObject): RelatedK
 }
 
 /**
- * Checks the resourceVersion and uid preconditions. The resourceVersion is checked first, so that a client with a stale object always gets
- * a Conflict and retries, even if other fields differ too.
+ * Checks the resourceVersion and uid preconditions. The resourceVersion is checked first, so that a client
+ * with a stale object always gets a Conflict and retries, even if other fields differ too.
  */
 function checkPreconditions(call: Call, object: KubeObject, current: CacheEntry): void {
   const { resource, info } = call;
   const { resourceVersion, uid } = object.metadata;
   if (resourceVersion && resourceVersion !== String(current.revision))
     throw errors.conflict(resource, info.name);
-  // A different uid means that the name now belongs to another object. In a patch, upstream reports that as a change of the field.
-  // kubelab's own components get a Conflict in both cases.
+  // A different uid means that the name now belongs to another object. In a patch, upstream reports that as a
+  // change of the field. kubelab's own components get a Conflict in both cases.
   if (uid && uid !== current.object.metadata.uid) {
     if (info.verb === 'patch' && call.request.omitsManagedFields !== true)
       throw errors.invalid(resource, info.name, [invalid('metadata.uid', uid, 'field is immutable')]);

@@ -34,7 +34,8 @@ export async function updateObject(call: Call, registry: Registry): Promise<Outc
 export async function patchObject(call: Call, registry: Registry): Promise<Outcome> {
   const patch = await patchOfBody(call);
   if (patch.kind === 'apply') return applyObject(call, registry, patch.value);
-  // A patch that does not mention `managedFields` is applied to a copy of the object without that field. This is the common case.
+  // A patch that does not mention `managedFields` is applied to a copy of the object without that field. This
+  // is the common case.
   const needsWhole = patch.text.includes('managedFields');
   return replace(call, registry, (old, current) => {
     const decoded = applyPatch(call.resource, needsWhole ? current.whole() : old, patch);
@@ -47,7 +48,9 @@ export async function patchObject(call: Call, registry: Registry): Promise<Outco
   });
 }
 
-/** Whether this PUT creates the object. Only a few kinds allow that, and it requires the `create` permission. */
+/**
+ * Whether this PUT creates the object. Only a few kinds allow that, and it requires the `create` permission.
+ */
 async function isCreation(call: Call, { objects }: Registry): Promise<boolean> {
   if (call.subresource !== undefined || !allowsCreateOnUpdate(call.resource)) return false;
   if (objects.of(call.resource).get(keyOfCall(call)) !== undefined) return false;

@@ -11,14 +11,16 @@ import type { Registry } from './registry.ts';
 const WATCH_TIMEOUT_MAX_SECONDS = 24 * 3600;
 
 /**
- * Starts a watch, which the listener then streams. If the requested resourceVersion is too old, the watch sends an ERROR event and ends,
- * which makes clients relist. The request itself is not rejected, because clients would retry it forever.
+ * Starts a watch, which the listener then streams. If the requested resourceVersion is too old, the watch
+ * sends an ERROR event and ends, which makes clients relist. The request itself is not rejected, because
+ * clients would retry it forever.
  */
 export async function watchObjects(call: Call, { objects, flags }: Registry): Promise<Outcome> {
   const options = listOptions(call.query, 'watch');
   if (options.version.type === 'exact')
     throw errors.badRequest('watches do not support exact matching of the resource version');
-  // A watch on the path of a single object (`/watch/…/name`) is treated like a field selector on `metadata.name`.
+  // A watch on the path of a single object (`/watch/…/name`) is treated like a field selector on
+  // `metadata.name`.
   const selection = selectionOf(call.resource, call.info.namespace, withName(call, options));
   const watcher = await open(call, objects, options, selection);
   return {
@@ -69,7 +71,10 @@ async function open(
   return watcher;
 }
 
-/** Returns the watch timeout. The default is random, up to twice `minSeconds`, so that clients do not all reconnect at once. */
+/**
+ * Returns the watch timeout. The default is random, up to twice `minSeconds`, so that clients do not all
+ * reconnect at once.
+ */
 function timeoutOf(options: ListOptions, { random }: Objects, minSeconds: number): number {
   const seconds = options.timeoutSeconds;
   if (seconds !== undefined && seconds > 0) return Math.min(seconds, WATCH_TIMEOUT_MAX_SECONDS) * 1000;

@@ -11,8 +11,8 @@ const OPTIONS_OF_VERB: Readonly<Record<string, string>> = {
 };
 
 /**
- * Validates the query options of a write, and throws ApiError 422 if any are invalid. `contentType` distinguishes an apply from other
- * patches.
+ * Validates the query options of a write, and throws ApiError 422 if any are invalid. `contentType`
+ * distinguishes an apply from other patches.
  */
 export function checkWriteOptions(
   verb: string,
@@ -32,7 +32,8 @@ export function checkWriteOptions(
 
 function patchProblems(query: URLSearchParams, contentType: string | undefined): FieldError[] {
   const isApply = (contentType ?? '').split(';', 1)[0]?.trim().toLowerCase() === APPLY_TYPE;
-  // Server-side apply requires an explicit `fieldManager`. Later applies must use the same name, and a default name could change.
+  // Server-side apply requires an explicit `fieldManager`. Later applies must use the same name, and a
+  // default name could change.
   if (isApply)
     return query.get('fieldManager') ? [] : [required('fieldManager', 'is required for apply patch')];
   return query.has('force') ? [forbidden('force', 'may not be specified for non-apply patch')] : [];

@@ -5,8 +5,8 @@ const TOKEN_LENGTH_MAX = 16 * 1024;
 export const BEARER_PROTOCOL = 'base64url.bearer.authorization.k8s.io.';
 
 /**
- * Returns the request's bearer token, or undefined if there is none. Throws 401 for other authorization schemes, because they cannot be
- * verified.
+ * Returns the request's bearer token, or undefined if there is none. Throws 401 for other authorization
+ * schemes, because they cannot be verified.
  */
 export function bearerToken({
   headers,
@@ -22,7 +22,8 @@ export function bearerToken({
 }
 
 /**
- * Extracts the token from `Sec-WebSocket-Protocol`. Browsers send it as a subprotocol name, because they cannot set headers on a WebSocket.
+ * Extracts the token from `Sec-WebSocket-Protocol`. Browsers send it as a subprotocol name, because they
+ * cannot set headers on a WebSocket.
  */
 function tokenOfProtocols(protocols: string | undefined): string | undefined {
   const found = protocols

@@ -1,6 +1,9 @@
 import type { ApiRequest } from './messages.ts';
 
-/** Returns all values of a header that may be repeated. A value may itself contain commas, as LDAP group names do. */
+/**
+ * Returns all values of a header that may be repeated. A value may itself contain commas, as LDAP group names
+ * do.
+ */
 export function headerValues(
   { headers, valuesOf }: Pick<ApiRequest, 'headers' | 'valuesOf'>,
   name: string,

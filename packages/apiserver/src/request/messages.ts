@@ -32,7 +32,8 @@ export interface ApiRequest {
 export interface Peer {
   readonly address: string;
   /**
-   * `none`: the client sent no certificate. `invalid`: it sent one that could not be verified, which is treated as an invalid credential.
+   * `none`: the client sent no certificate. `invalid`: it sent one that could not be verified, which is
+   * treated as an invalid credential.
    */
   readonly certificate: ClientCertificate | 'none' | 'invalid';
   /** The common name in the client's certificate, if the front proxy CA signed that certificate. */
@@ -47,7 +48,10 @@ export interface ClientCertificate {
   readonly uid?: string | undefined;
   /** The certificate's SHA-256 digest in hex, which identifies the certificate in the audit log. */
   readonly fingerprint?: string | undefined;
-  /** The certificate's expiry time, in wall-clock ms. It is checked on each request, because a connection may outlive its certificate. */
+  /**
+   * The certificate's expiry time, in wall-clock ms. It is checked on each request, because a connection may
+   * outlive its certificate.
+   */
   readonly notAfterMs: number;
 }
 

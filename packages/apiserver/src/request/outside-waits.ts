@@ -35,7 +35,9 @@ export function throwIfNotAllowedToWait(): void {
 
 export class OutsideWaits {
   readonly #hooks: WaitHooks;
-  /** The reservation lasts until the request ends, so that a request is never rejected after it has written. */
+  /**
+   * The reservation lasts until the request ends, so that a request is never rejected after it has written.
+   */
   #release: (() => void) | undefined;
   #rejection: ApiError | undefined;
   #count = 0;

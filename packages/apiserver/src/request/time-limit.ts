@@ -45,7 +45,9 @@ export class TimeLimit {
     return leftMs;
   }
 
-  /** Runs `serve`, and rejects with 504 when the time is up. `serve` then continues until its next `check`. */
+  /**
+   * Runs `serve`, and rejects with 504 when the time is up. `serve` then continues until its next `check`.
+   */
   run<T>({ verb }: RequestInfo, serve: () => Promise<T>): Promise<T> {
     if (WRITES.has(verb) && this.leftMs() > WRITE_MS_MAX) {
       this.#deadlineMs = this.#clock.monotonic() + WRITE_MS_MAX;

@@ -124,8 +124,8 @@ function listBytes(head: object, entries: readonly CacheEntry[], projection: Pro
 }
 
 /**
- * Reports whether the items in a list response include their `kind`. This is true for custom resources, as in upstream. It is also true for
- * every list that is sent to kubelab's own components.
+ * Reports whether the items in a list response include their `kind`. This is true for custom resources, as in
+ * upstream. It is also true for every list that is sent to kubelab's own components.
  */
 function hasTypedItems({ resource, isForComponent = false }: Projection): boolean {
   return isForComponent || resource.rules.isCustom === true;
@@ -195,7 +195,10 @@ function text(code: number, object: object, { output }: Projection): AnyBodyResp
   return jsonBody(code, object, { contentType: typeFor(object, output) });
 }
 
-/** Returns the response's Content-Type. A Status is always plain JSON, even if the client requested a Table or only metadata. */
+/**
+ * Returns the response's Content-Type. A Status is always plain JSON, even if the client requested a Table or
+ * only metadata.
+ */
 function typeFor(object: object, output: Negotiated): string {
   return 'kind' in object && object.kind === 'Status' ? 'application/json' : output.contentType;
 }

@@ -5,8 +5,8 @@ import type { ApiRequest, ApiResponse } from '../request/messages.ts';
 const PEOPLE = ['curl', 'Wget', 'Mozilla/5.0'];
 
 /**
- * Indents a JSON response, including an error, if `pretty=true` is set. Indentation is the default for clients such as curl and browsers,
- * whose output people read. OpenAPI documents are not indented.
+ * Indents a JSON response, including an error, if `pretty=true` is set. Indentation is the default for
+ * clients such as curl and browsers, whose output people read. OpenAPI documents are not indented.
  */
 export function prettyIfWanted(request: ApiRequest, response: ApiResponse): ApiResponse {
   if (response.kind !== 'body' || response.body.length === 0 || !wantsPretty(request)) return response;

@@ -3,7 +3,8 @@ import type { OutEvent } from '../cache/watcher.ts';
 import type { WatchResponse } from '../request/messages.ts';
 
 /**
- * Passes watch events to `write` in batches, as fast as `write` accepts them, until the watch ends or times out, or the client disconnects.
+ * Passes watch events to `write` in batches, as fast as `write` accepts them, until the watch ends or times
+ * out, or the client disconnects.
  */
 export async function pumpWatch(
   { watcher, timeoutMs }: WatchResponse,

@@ -11,14 +11,21 @@ const INITIAL_EVENTS_END = 'k8s.io/initial-events-end';
 type Bookmark = Extract<OutEvent, { type: 'BOOKMARK' }>;
 type Change = Exclude<OutEvent, { type: 'ERROR' }>;
 
-/** Caches each event's encoded frames by format. An event is shared by all watches that see it, and is freed once they have all sent it. */
+/**
+ * Caches each event's encoded frames by format. An event is shared by all watches that see it, and is freed
+ * once they have all sent it.
+ */
 const frames = new WeakMap<OutEvent, Map<string, Uint8Array>>();
 
-/** Creates the encoder for a watch. Errors are always encoded as a Status, regardless of the requested object format. */
+/**
+ * Creates the encoder for a watch. Errors are always encoded as a Status, regardless of the requested object
+ * format.
+ */
 export function watchEncoder(projection: Projection): WatchEncoder {
   const { format, as, version } = projection.output;
   const encoder = format === 'protobuf' ? protobufEncoder(projection) : jsonEncoder(projection);
-  // Table frames cannot be shared, because they depend on the watch's query and on whether the columns were already sent.
+  // Table frames cannot be shared, because they depend on the watch's query and on whether the columns were
+  // already sent.
   if (as === 'table') return encoder;
   const form = [format, as, version, projection.resource.schema, projection.omitsManagedFields].join();
   return { ...encoder, frame: (event) => sharedFrame(event, form, encoder) };
@@ -31,7 +38,10 @@ function sharedFrame(event: OutEvent, form: string, encoder: WatchEncoder): Uint
   return frame;
 }
 
-/** Creates the JSON encoder. For whole objects, it reuses the cached bytes of each object instead of serializing it again. */
+/**
+ * Creates the JSON encoder. For whole objects, it reuses the cached bytes of each object instead of
+ * serializing it again.
+ */
 function jsonEncoder(projection: Projection): WatchEncoder {
   const { output, resource, omitsManagedFields } = projection;
   const isWhole = output.as === 'object';
@@ -81,8 +91,9 @@ function tableProjection({ resource, query, output, nowMs }: Projection): (event
   const includeObject = includeObjectOf(query);
   const apiVersion = `meta.k8s.io/${output.version}`;
   let hasColumns = false;
-  // Builds the Table row for a bookmark. A Table has no annotations, so the annotation `k8s.io/initial-events-end` is set on the row's
-  // `object`. In that case the row includes its `object` even with `includeObject=None`.
+  // Builds the Table row for a bookmark. A Table has no annotations, so the annotation
+  // `k8s.io/initial-events-end` is set on the row's `object`. In that case the row includes its `object` even
+  // with `includeObject=None`.
   const bookmarkRow = (event: Bookmark, width: number) => {
     const type =
       includeObject === 'Object'

@@ -63,7 +63,8 @@ test("a Service's IPAddress is recreated if it is deleted", async () => {
 });
 
 test('SVC-1 two servers that allocate concurrently never assign the same address', async () => {
-  // Both servers have the same seed and pick the same addresses, so only the etcd transaction can prevent duplicates.
+  // Both servers have the same seed and pick the same addresses, so only the etcd transaction can prevent
+  // duplicates.
   const one = await Harness.start({ store: api.store, random: seededRandom(7) });
   const two = await Harness.start({ store: api.store, random: seededRandom(7) });
   const made = await Promise.all(
@@ -113,8 +114,8 @@ test('node ports are allocated from the range until it is exhausted, and are rel
 });
 
 test('a dry-run create does not allocate the cluster IP, but fails if that IP is already allocated', async () => {
-  // Use an address from the static band of the Service range. Random allocation avoids that band, so the Services above cannot have taken
-  // the address.
+  // Use an address from the static band of the Service range. Random allocation avoids that band, so the
+  // Services above cannot have taken the address.
   const clusterIP = '10.96.0.9';
   const { json } = await api.ask(`POST ${PATH}?dryRun=All`, { body: service('dry', { clusterIP }) });
   assert.equal(json.spec.clusterIP, clusterIP);

@@ -44,7 +44,10 @@ interface AllocatorDeps {
 export class ServiceAllocator implements Allocator {
   readonly #deps: AllocatorDeps;
 
-  /** The allocator must be created before the caches are loaded, because this constructor adds an index to the Service cache. */
+  /**
+   * The allocator must be created before the caches are loaded, because this constructor adds an index to the
+   * Service cache.
+   */
   constructor(deps: AllocatorDeps) {
     this.#deps = deps;
     deps.lookup.cache(Service).addIndex(BY_CLAIM, (object) => [...claimsOf((object as Service).spec)]);
@@ -121,7 +124,8 @@ export class ServiceAllocator implements Allocator {
   #pickAddress(name: string, family: IpFamily, avoid: ReadonlySet<string>): string {
     const address = this.#deps.ips.pick(
       family,
-      // Also skip addresses that are already known to have an IPAddress object, because a user may have created one manually.
+      // Also skip addresses that are already known to have an IPAddress object, because a user may have
+      // created one manually.
       (candidate) => this.#isTaken(ipKey(candidate), avoid) || avoid.has(ipAddressKey(candidate)),
       this.#deps.random,
     );
@@ -145,7 +149,8 @@ export class ServiceAllocator implements Allocator {
     const ports = allowsNodePorts(spec) ? (spec.ports ?? []) : [];
     for (const [index, port] of ports.entries()) {
       if (!port.nodePort && needsNodePort(spec)) {
-        // In a new Service, all protocols of a port number share one node port. A port that is added later gets its own.
+        // In a new Service, all protocols of a port number share one node port. A port that is added later
+        // gets its own.
         const twin = isNew ? ports.find((other) => other.port === port.port && other.nodePort) : undefined;
         port.nodePort = twin?.nodePort ?? this.#pickPort(spec, avoid);
       }
@@ -195,7 +200,10 @@ export function claimValue({ metadata: { namespace, name, uid } }: Service): Buf
   return Buffer.from(JSON.stringify({ service: `${namespace}/${name}`, uid }));
 }
 
-/** Returns the etcd key for an IP address. The address is normalized, so all of its notations map to the same key. */
+/**
+ * Returns the etcd key for an IP address. The address is normalized, so all of its notations map to the same
+ * key.
+ */
 function ipKey(address: string): string {
   const ip = parseIp(address);
   return IP_KEYS + (ip === undefined ? address : formatIp(ip));

@@ -22,11 +22,14 @@ export interface ServiceEndpoint {
   readonly pod?: DeepReadonly<Pod> | undefined;
 }
 
-/** How long to wait for a direct connection to the endpoint before also trying to connect through its node. */
+/**
+ * How long to wait for a direct connection to the endpoint before also trying to connect through its node.
+ */
 const DIRECT_HEAD_START_MS = 100;
 
 /**
- * Returns a ready endpoint for a Service port. Throws an Error that reports what is missing: the Service, the port, or a ready endpoint.
+ * Returns a ready endpoint for a Service port. Throws an Error that reports what is missing: the Service, the
+ * port, or a ready endpoint.
  */
 export async function serviceEndpoint(
   service: { readonly namespace: string; readonly name: string; readonly port: number },
@@ -56,8 +59,8 @@ export async function serviceEndpoint(
 }
 
 /**
- * Connects to an endpoint directly and, if that fails or is slow, also through the pod's node. Returns whichever connection is established
- * first.
+ * Connects to an endpoint directly and, if that fails or is slow, also through the pod's node. Returns
+ * whichever connection is established first.
  */
 export async function dialEndpoint(
   { host, port, pod }: ServiceEndpoint,
@@ -86,7 +89,10 @@ export async function dialEndpoint(
   return first;
 }
 
-/** Opens a TCP connection. The signal only aborts the connection attempt, and must not close an established connection. */
+/**
+ * Opens a TCP connection. The signal only aborts the connection attempt, and must not close an established
+ * connection.
+ */
 function tcp(host: string, port: number, signal: AbortSignal): Promise<Duplex> {
   return new Promise((resolve, reject) => {
     const socket = connect({ host, port, noDelay: true });

@@ -19,7 +19,9 @@ export function addressOfKey(key: string): string | undefined {
 const MANAGED_BY = 'ipaddress.kubernetes.io/managed-by';
 const ALLOCATOR = 'ipallocator.k8s.io';
 
-/** Reports whether an IPAddress with these labels was created by the Service allocator rather than by a user. */
+/**
+ * Reports whether an IPAddress with these labels was created by the Service allocator rather than by a user.
+ */
 export function isAllocated(labels: Readonly<Record<string, string>> | undefined): boolean {
   return labels?.[MANAGED_BY] === ALLOCATOR;
 }

@@ -4,8 +4,9 @@ import { type IpFamily, ipFamilyOf } from '@kubelab/component-base/ip';
 const HEADLESS = 'None';
 
 /**
- * Fills in a Service's IP families from its spec, its previous version and the cluster's families. The first of `families` is the cluster's
- * default. Returns errors for requests that cannot be met (upstream: `initIPFamilyFields`).
+ * Fills in a Service's IP families from its spec, its previous version and the cluster's families. The first
+ * of `families` is the cluster's default. Returns errors for requests that cannot be met (upstream:
+ * `initIPFamilyFields`).
  */
 export function settleFamilies(
   service: Service,
@@ -14,7 +15,8 @@ export function settleFamilies(
 ): FieldError[] {
   const { spec } = service;
   if (isPreferenceKept(service, old)) return [];
-  // For a headless Service without a selector, any IP family is allowed, because the user chooses the endpoints.
+  // For a headless Service without a selector, any IP family is allowed, because the user chooses the
+  // endpoints.
   const isFree = spec.clusterIP === HEADLESS && Object.keys(spec.selector ?? {}).length === 0;
   spec.ipFamilyPolicy ??= old?.spec.ipFamilyPolicy ?? (isFree ? 'RequireDualStack' : 'SingleStack');
   const problems = old === undefined ? [] : settleReduction(service, old);
@@ -52,8 +54,8 @@ export function settleFamilies(
 }
 
 /**
- * Reports whether an update leaves a PreferDualStack Service's type, IPs and families unchanged. If so, the Service keeps its families,
- * even if the cluster's families have changed.
+ * Reports whether an update leaves a PreferDualStack Service's type, IPs and families unchanged. If so, the
+ * Service keeps its families, even if the cluster's families have changed.
  */
 function isPreferenceKept({ spec }: Service, old: Service | undefined): boolean {
   return (
@@ -67,8 +69,8 @@ function isPreferenceKept({ spec }: Service, old: Service | undefined): boolean 
 }
 
 /**
- * Releases the secondary IP and family when a Service changes to `SingleStack`. Returns errors if an update removes them without setting
- * `SingleStack`.
+ * Releases the secondary IP and family when a Service changes to `SingleStack`. Returns errors if an update
+ * removes them without setting `SingleStack`.
  */
 function settleReduction({ spec }: Service, { spec: old }: Service): FieldError[] {
   if (spec.ipFamilyPolicy === 'SingleStack') {

@@ -11,7 +11,10 @@ import {
 } from '@kubelab/component-base/ip';
 import { firstFree } from './port-range.ts';
 
-/** Random allocation uses at most this many addresses of a range. Any further addresses can only be requested explicitly. */
+/**
+ * Random allocation uses at most this many addresses of a range. Any further addresses can only be requested
+ * explicitly.
+ */
 const PICKED_MAX = 2 ** 31;
 const SMALLEST_BITS = 3;
 const LARGEST_BITS: Readonly<Record<IpFamily, number>> = { IPv4: 24, IPv6: 64 };
@@ -48,8 +51,9 @@ export class IpRange {
   }
 
   /**
-   * Returns a random free address, or undefined if none is left. Prefers the upper part of the range (upstream's dynamic band), because the
-   * lower part (the static band) is reserved for users who choose their own addresses.
+   * Returns a random free address, or undefined if none is left. Prefers the upper part of the range
+   * (upstream's dynamic band), because the lower part (the static band) is reserved for users who choose
+   * their own addresses.
    */
   pick(isTaken: (address: string) => boolean, random: Random): string | undefined {
     const size = Math.min(Number(networkSize(this.#network)), PICKED_MAX);

@@ -6,10 +6,11 @@ import { prefixEnd, type Store } from '../store/store.ts';
 import { claimsOf, claimValue, IP_KEYS, PORT_KEYS } from './allocator.ts';
 
 /**
- * Repairs the etcd keys that reserve cluster IPs and node ports for Services (SVC-1). Upstream's API server does not write these keys, so
- * they need repair after it has used the same etcd.
+ * Repairs the etcd keys that reserve cluster IPs and node ports for Services (SVC-1). Upstream's API server
+ * does not write these keys, so they need repair after it has used the same etcd.
  *
- * Creates missing keys, and deletes keys that have no Service. Skips any key or Service that changes concurrently.
+ * Creates missing keys, and deletes keys that have no Service. Skips any key or Service that changes
+ * concurrently.
  */
 export async function repairClaims(store: Store, objects: Objects): Promise<void> {
   const ranges = await Promise.all(

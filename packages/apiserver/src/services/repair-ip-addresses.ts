@@ -5,14 +5,20 @@ import { type Lookup, served } from '../objects/lookup.ts';
 import type { Objects } from '../objects/objects.ts';
 import { ipAddressObject, isAllocated } from './ip-addresses.ts';
 
-/** The delay before a deleted IPAddress is recreated. One pass handles all deletions that happen during the delay. */
+/**
+ * The delay before a deleted IPAddress is recreated. One pass handles all deletions that happen during the
+ * delay.
+ */
 const PAUSE_MS = 500;
-/** How long an IPAddress without a Service is kept, because it may belong to a Service that is not in this server's cache yet. */
+/**
+ * How long an IPAddress without a Service is kept, because it may belong to a Service that is not in this
+ * server's cache yet.
+ */
 const UNOWNED_MS = 60_000;
 
 /**
- * Keeps IPAddress objects consistent with Services: it creates missing ones, and deletes those without a Service. Every API server does
- * this, and the first write wins.
+ * Keeps IPAddress objects consistent with Services: it creates missing ones, and deletes those without a
+ * Service. Every API server does this, and the first write wins.
  */
 export class IpAddressRepair {
   readonly #objects: Objects;
@@ -59,7 +65,9 @@ export class IpAddressRepair {
     }
   }
 
-  /** Runs one repair pass. Returns false if some IPAddresses have no Service but are too new to be deleted. */
+  /**
+   * Runs one repair pass. Returns false if some IPAddresses have no Service but are too new to be deleted.
+   */
   async #pass(): Promise<boolean> {
     const { clock, random } = this.#objects;
     const resource = served(IPAddress);

@@ -5,15 +5,19 @@ import type { Lookup } from '../objects/lookup.ts';
 import { IpRange } from './ip-range.ts';
 
 /**
- * The IP ranges for Services, which are those of the ServiceCIDRs that are ready and not being deleted. `--service-cluster-ip-range` only
- * sets the IP families, and the ranges of the default ServiceCIDR when that is created.
+ * The IP ranges for Services, which are those of the ServiceCIDRs that are ready and not being deleted.
+ * `--service-cluster-ip-range` only sets the IP families, and the ranges of the default ServiceCIDR when that
+ * is created.
  */
 export class ServiceRanges {
   /** The ranges from `--service-cluster-ip-range`. The first is the default for Services. */
   readonly own: readonly IpRange[];
   readonly #lookup: Lookup;
 
-  /** `text` is the value of `--service-cluster-ip-range`. Throws an Error unless it contains a single range, or one range per IP family. */
+  /**
+   * `text` is the value of `--service-cluster-ip-range`. Throws an Error unless it contains a single range,
+   * or one range per IP family.
+   */
   constructor(text: string, lookup: Lookup) {
     this.own = splitList(text).map((cidr) => new IpRange(cidr));
     if (this.own.length === 0 || this.own.length > 2 || this.own[0]?.family === this.own[1]?.family)
@@ -51,8 +55,8 @@ export class ServiceRanges {
 }
 
 /**
- * Parses a ServiceCIDR's ranges, skipping any that are too large or too small to allocate from. The result is memoized for each object,
- * which is safe because objects in the watch cache are immutable.
+ * Parses a ServiceCIDR's ranges, skipping any that are too large or too small to allocate from. The result is
+ * memoized for each object, which is safe because objects in the watch cache are immutable.
  */
 const rangesOf = oncePer(({ spec }: ServiceCIDR) =>
   (spec?.cidrs ?? []).flatMap((cidr) => attempt(() => new IpRange(cidr)) ?? []),

@@ -12,8 +12,8 @@ const TIME_KEY = 'compact_time_key';
 const SOON_MS = 60_000;
 
 /**
- * Compacts revisions that are older than the compaction interval, so that etcd does not grow forever. In each interval, the first API
- * server to write the two keys does the compaction (upstream: `etcd3/compact.go`).
+ * Compacts revisions that are older than the compaction interval, so that etcd does not grow forever. In each
+ * interval, the first API server to write the two keys does the compaction (upstream: `etcd3/compact.go`).
  */
 export class Compactor {
   readonly #store: Store;

@@ -38,12 +38,21 @@ const DURATION = histogram(
   LATENCY_BUCKETS,
 );
 const SIZE = gauge('apiserver_storage_size_bytes', 'The size of the etcd database.', ['storage_cluster_id']);
-/** How long a scrape waits for the size of the database. It is short, because metrics matter most while etcd is down. */
+/**
+ * How long a scrape waits for the size of the database. It is short, because metrics matter most while etcd
+ * is down.
+ */
 const STATUS_TIMEOUT_MS = 500;
-/** A call that fails after this long has outlasted any leader election. It is also the request timeout of upstream's etcd. */
+/**
+ * A call that fails after this long has outlasted any leader election. It is also the request timeout of
+ * upstream's etcd.
+ */
 const OVERDUE_MS = 7000;
 
-/** Implements `Store` with any etcd v3 cluster. Keys that start with `/registry` are stored under `prefix` instead. */
+/**
+ * Implements `Store` with any etcd v3 cluster. Keys that start with `/registry` are stored under `prefix`
+ * instead.
+ */
 export function createEtcdStore(
   { metrics = new Metrics(), ...options }: EtcdClientOptions & { readonly metrics?: Metrics | undefined },
   prefix = REGISTRY,

@@ -4,8 +4,8 @@ import type { LeaseId, Store } from './store.ts';
 const REUSE_MS = 60_000;
 
 /**
- * Provides etcd leases for objects that expire. Objects written within the same minute share one lease. The lease's TTL is `ttlMs` plus one
- * minute, so that no object expires early.
+ * Provides etcd leases for objects that expire. Objects written within the same minute share one lease. The
+ * lease's TTL is `ttlMs` plus one minute, so that no object expires early.
  */
 export function sharedLease(store: Store, clock: Clock, ttlMs: number): () => Promise<LeaseId> {
   let current: { readonly lease: Promise<LeaseId>; readonly untilMs: number } | undefined;

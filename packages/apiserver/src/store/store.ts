@@ -1,4 +1,7 @@
-/** The storage interface that the API server uses. It follows etcd's data model, with string keys. Revisions are safe integers. */
+/**
+ * The storage interface that the API server uses. It follows etcd's data model, with string keys. Revisions
+ * are safe integers.
+ */
 export interface Store {
   range(request: RangeRequest): Promise<RangeResult>;
   txn(request: TxnRequest): Promise<TxnResult>;
@@ -19,7 +22,8 @@ export interface KeyValue {
   readonly value: Uint8Array;
   readonly modRevision: number;
   /**
-   * An error message, set if the value cannot be decrypted because its encryption key is missing or wrong. In that case, `value` is empty.
+   * An error message, set if the value cannot be decrypted because its encryption key is missing or wrong. In
+   * that case, `value` is empty.
    */
   readonly unreadable?: string;
   /** True if the value is not encrypted with the current key, and so should be written again. */
@@ -44,8 +48,8 @@ export interface RangeResult {
 }
 
 /**
- * An etcd transaction. If all comparisons hold, the `success` operations are applied in one revision. Otherwise the `failure` keys are
- * read.
+ * An etcd transaction. If all comparisons hold, the `success` operations are applied in one revision.
+ * Otherwise the `failure` keys are read.
  */
 export interface TxnRequest {
   readonly compare: readonly Compare[];
@@ -87,13 +91,22 @@ export type StoreEvent =
   | { readonly type: 'delete'; readonly key: string; readonly modRevision: number };
 
 export interface StoreWatchHandlers {
-  /** Receives watch events. All events of one revision arrive in the same call. `revision` is the store's latest revision at that time. */
+  /**
+   * Receives watch events. All events of one revision arrive in the same call. `revision` is the store's
+   * latest revision at that time.
+   */
   onEvents(events: readonly StoreEvent[], revision: number): void;
   /** Called when all events up to `revision` have been delivered. */
   onProgress(revision: number): void;
-  /** Called when the watch connects or reconnects to an etcd member. `revision` is that member's current revision. */
+  /**
+   * Called when the watch connects or reconnects to an etcd member. `revision` is that member's current
+   * revision.
+   */
   onConnected?(revision: number): void;
-  /** Called when the watch cannot continue, because its start revision was compacted or the watch was rejected. */
+  /**
+   * Called when the watch cannot continue, because its start revision was compacted or the watch was
+   * rejected.
+   */
   onClosed(reason: 'compacted' | 'failed', error?: Error): void;
 }
 
@@ -103,10 +116,16 @@ export interface StoreWatch {
   close(): void;
 }
 
-/** An error from a store call. If `kind` is `unavailable`, the call had no effect; if it is `unknown`, the call may have taken effect. */
+/**
+ * An error from a store call. If `kind` is `unavailable`, the call had no effect; if it is `unknown`, the
+ * call may have taken effect.
+ */
 export class StoreError extends Error {
   readonly kind: 'unavailable' | 'unknown' | 'compacted' | 'future-revision' | 'refused';
-  /** True if the call had already been waiting for etcd for a long time, so that another attempt is unlikely to succeed. */
+  /**
+   * True if the call had already been waiting for etcd for a long time, so that another attempt is unlikely
+   * to succeed.
+   */
   readonly isOverdue: boolean;
   constructor(
     kind: StoreError['kind'],

@@ -3,7 +3,10 @@ import { test } from 'node:test';
 import { type Clock, type Logger, realClock, silentLogger } from '@kubelab/component-base';
 import { waitForStore } from './wait-for-store.ts';
 
-/** Waits for a fake store that starts responding at `upAtMs`. The clock is also fake: sleeping only advances a counter. */
+/**
+ * Waits for a fake store that starts responding at `upAtMs`. The clock is also fake: sleeping only advances a
+ * counter.
+ */
 async function wait(upAtMs: number, warnings: unknown[]): Promise<void> {
   let nowMs = 0;
   const clock: Clock = { ...realClock, monotonic: () => nowMs, sleep: async (ms) => void (nowMs += ms) };

@@ -56,8 +56,8 @@ export async function evictPod(call: Call, registry: Registry, lookup: Lookup): 
   checkDeletionOptions(options);
   const budget = isExemptFromBudgets(pod) ? undefined : budgetOf(pod, lookup);
   const goesUnready = budget !== undefined && !isPodReady(pod) && unreadyMayGo(budget);
-  // An unready pod is evicted without using the disruption budget. Require the same resourceVersion, so that the deletion fails if the pod
-  // has become ready.
+  // An unready pod is evicted without using the disruption budget. Require the same resourceVersion, so that
+  // the deletion fails if the pod has become ready.
   const { uid, resourceVersion } = pod.metadata;
   const preconditions = { uid, ...(goesUnready && { resourceVersion }), ...options.preconditions };
   try {
@@ -71,7 +71,10 @@ export async function evictPod(call: Call, registry: Registry, lookup: Lookup): 
   return { kind: 'object', code: 201, object: successStatus(undefined, 201) };
 }
 
-/** Rejects an unknown version of the policy group. The decoded object no longer has the version that the client sent. */
+/**
+ * Rejects an unknown version of the policy group. The decoded object no longer has the version that the
+ * client sent.
+ */
 function checkVersion(body: Uint8Array): void {
   const version = String(attempt(() => (JSON.parse(Buffer.from(body).toString()) as Eviction).apiVersion));
   if (version.startsWith('policy/') && !VERSIONS.includes(version))
@@ -102,7 +105,8 @@ const EVICTED = {
 };
 
 /**
- * Sets the DisruptionTarget condition, which lets a Job tell an eviction from a failure. Returns the options for deleting the updated pod.
+ * Sets the DisruptionTarget condition, which lets a Job tell an eviction from a failure. Returns the options
+ * for deleting the updated pod.
  */
 async function markDisrupted(
   call: Call,
@@ -170,7 +174,10 @@ function whyExhausted({ status }: PodDisruptionBudget): string {
 
 const SPENT = { type: 'DisruptionAllowed', status: 'False', reason: 'InsufficientPods', message: '' };
 
-/** Decrements the budget's `disruptionsAllowed` before the pod is deleted. Throws 429 if no disruption is allowed. */
+/**
+ * Decrements the budget's `disruptionsAllowed` before the pod is deleted. Throws 429 if no disruption is
+ * allowed.
+ */
 async function spend(
   budget: PodDisruptionBudget,
   pod: Pod,

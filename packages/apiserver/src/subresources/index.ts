@@ -22,7 +22,8 @@ const PROXY_VERBS = ['get', 'create', 'update', 'patch', 'delete', 'options'];
 const UPGRADED = ['exec', 'attach', 'portforward'];
 
 /**
- * Returns the handlers for subresources that need special logic. The others (status, finalize, approval, …) are just views of the object.
+ * Returns the handlers for subresources that need special logic. The others (status, finalize, approval, …)
+ * are just views of the object.
  */
 export function subresourceHandlers(deps: SubresourceDeps): Handlers {
   const { registry, lookup, kubelets, clock } = deps;

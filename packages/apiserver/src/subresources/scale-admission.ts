@@ -8,8 +8,9 @@ export interface ScaleView {
 }
 
 /**
- * Runs admission for a write to the `scale` subresource. The server writes the parent object, but webhooks and policies see the Scale from
- * the original request. As in upstream, admission rules for the parent resource do not match this request.
+ * Runs admission for a write to the `scale` subresource. The server writes the parent object, but webhooks
+ * and policies see the Scale from the original request. As in upstream, admission rules for the parent
+ * resource do not match this request.
  */
 export class ScaleAdmission extends Admission {
   readonly #inner: Admission;

@@ -82,7 +82,9 @@ function tracked(
     KubeObject;
 }
 
-/** Returns a registry whose admission webhooks and policies receive the Scale instead of the parent object. */
+/**
+ * Returns a registry whose admission webhooks and policies receive the Scale instead of the parent object.
+ */
 function withScaleAdmission(registry: Registry, resource: ServedResource): Registry {
   const view = {
     scaleOf: (object: KubeObject) => scaleOf(object, resource),
@@ -97,7 +99,10 @@ function checkReplicas({ info }: Call, replicas: number): void {
   throw errors.invalid({ group: 'autoscaling', kind: 'Scale' }, info.name, [problem]);
 }
 
-/** Writes the replicas of the new Scale to the object, as an update of its spec. `make` returns the Scale with its managed fields. */
+/**
+ * Writes the replicas of the new Scale to the object, as an update of its spec. `make` returns the Scale with
+ * its managed fields.
+ */
 async function rescale(
   call: Call,
   registry: Registry,
@@ -154,13 +159,17 @@ function scaleOf(object: KubeObject, resource: ServedResource): Scale {
     kind: 'Scale',
     apiVersion: 'autoscaling/v1',
     metadata: { name, namespace, uid, resourceVersion, creationTimestamp },
-    // Omit `replicas` when it is 0, as upstream does, because scripts and policies must see the same Scale object as in upstream.
+    // Omit `replicas` when it is 0, as upstream does, because scripts and policies must see the same Scale
+    // object as in upstream.
     spec: wanted === 0 ? {} : { replicas: wanted },
     status: { replicas: found, ...(selector === '' ? {} : { selector }) },
   };
 }
 
-/** Returns a stand-in ServedResource for Scale, because patching needs the target's schema and Scale is not a resource itself. */
+/**
+ * Returns a stand-in ServedResource for Scale, because patching needs the target's schema and Scale is not a
+ * resource itself.
+ */
 function scaleResource({ resource }: Call): ServedResource {
   return {
     ...served(Deployment),

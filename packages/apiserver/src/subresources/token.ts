@@ -22,7 +22,10 @@ import type { Registry } from '../registry/registry.ts';
 import type { Outcome } from '../request/messages.ts';
 
 const SECONDS_DEFAULT = 3600;
-/** The token lifetime that kubelets request. The value is deliberately unusual, so that other clients do not use it by chance. */
+/**
+ * The token lifetime that kubelets request. The value is deliberately unusual, so that other clients do not
+ * use it by chance.
+ */
 const KUBELET_SECONDS = 3607;
 const EXTENDED_SECONDS = 365 * 24 * 3600;
 
@@ -34,7 +37,10 @@ export interface TokenDeps {
   readonly flags: ApiServerFlags;
 }
 
-/** Handles POST serviceaccounts/x/token: issues a service account token, optionally bound to a pod, Secret or node. */
+/**
+ * Handles POST serviceaccounts/x/token: issues a service account token, optionally bound to a pod, Secret or
+ * node.
+ */
 export async function createToken(call: Call, deps: TokenDeps): Promise<Outcome> {
   const request = await bodyAs<TokenRequest & KubeObject>(call, 'TokenRequest');
   const { namespace, name } = call.info;
@@ -77,7 +83,8 @@ export async function createToken(call: Call, deps: TokenDeps): Promise<Outcome>
   if (seconds < wanted)
     call.warnings.add(`requested expiration of ${wanted} seconds shortened to ${seconds} seconds`);
   spec.expirationSeconds = seconds;
-  // Pod tokens get a longer lifetime, because programs that only read their token at startup would lose access after an hour.
+  // Pod tokens get a longer lifetime, because programs that only read their token at startup would lose
+  // access after an hour.
   const isOfPod = bound.pod !== undefined && seconds === KUBELET_SECONDS;
   const isForApi = audiences.every((audience) => deps.audiences.includes(audience));
   const isExtended = deps.flags['service-account-extend-token-expiration'] && isOfPod && isForApi;
@@ -93,7 +100,8 @@ export async function createToken(call: Call, deps: TokenDeps): Promise<Outcome>
   return {
     kind: 'object',
     code: 201,
-    // Report the requested expiry, even if the token's lifetime was extended, so that the kubelet still renews the token on time.
+    // Report the requested expiry, even if the token's lifetime was extended, so that the kubelet still
+    // renews the token on time.
     object: {
       ...request,
       spec,

@@ -1,6 +1,6 @@
 /**
- * A small aggregated API server that runs as a separate process: `node aggregated-server.ts <folder>`. It serves a `flowers` resource to
- * users that the front proxy identifies, and prints its port.
+ * A small aggregated API server that runs as a separate process: `node aggregated-server.ts <folder>`. It
+ * serves a `flowers` resource to users that the front proxy identifies, and prints its port.
  */
 import { readFileSync } from 'node:fs';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -15,7 +15,10 @@ const folder = process.argv[2] ?? '.';
 const read = (name: string): Buffer => readFileSync(join(folder, name));
 const ROOT = '/apis/wardle.example.com/v1alpha1';
 const VERBS = ['create', 'get', 'list'];
-/** Like a Kubernetes server's OpenAPI document, this one has shared parameters and its own copies of the common types. */
+/**
+ * Like a Kubernetes server's OpenAPI document, this one has shared parameters and its own copies of the
+ * common types.
+ */
 const META = 'io.k8s.apimachinery.pkg.apis.meta.v1.ObjectMeta';
 const FLOWER = { group: 'wardle.example.com', version: 'v1alpha1', kind: 'Flower' };
 const OPENAPI = {

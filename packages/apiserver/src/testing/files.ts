@@ -6,8 +6,8 @@ const root = mkdtempSync(join(tmpdir(), 'kubelab-flag-files-'));
 process.once('exit', () => rmSync(root, { recursive: true, force: true }));
 
 /**
- * Writes `content` to a file in a new folder, next to the files in `beside`, and returns its path for use in a flag. The files are removed
- * on exit.
+ * Writes `content` to a file in a new folder, next to the files in `beside`, and returns its path for use in
+ * a flag. The files are removed on exit.
  */
 export function fileWith(content: string | object, beside: Readonly<Record<string, string>> = {}): string {
   const folder = mkdtempSync(join(root, 'flag-'));

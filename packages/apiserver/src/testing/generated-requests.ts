@@ -47,7 +47,9 @@ const PATCHES = [
 
 const pick = <T>(random: Rng, list: readonly T[]): T => list[random(list.length)] as T;
 
-/** Returns a valid sample object with a few fields, at any depth, set to random values that the schema allows. */
+/**
+ * Returns a valid sample object with a few fields, at any depth, set to random values that the schema allows.
+ */
 function nearlyValid(resource: ServedResource, random: Rng): Fields {
   const sample = SAMPLES[qualifiedResource(resource)] ?? {};
   const object = structuredClone({ metadata: { name: pick(random, NAMES) }, ...sample }) as Fields;
@@ -112,14 +114,15 @@ function requestOf(random: Rng): { readonly line: string; readonly asked: Asked 
 }
 
 /**
- * Sends generated requests for every stored kind. The objects follow the schema, so they pass decoding. Most are almost valid, so that they
- * exercise admission, validation, strategies, patches and the store.
+ * Sends generated requests for every stored kind. The objects follow the schema, so they pass decoding. Most
+ * are almost valid, so that they exercise admission, validation, strategies, patches and the store.
  */
 export async function sendGenerated(options: {
   readonly seed: number;
   readonly count: number;
 }): Promise<void> {
-  // No controller writes ResourceQuota status in this test, so use a fast clock to shorten the wait for that status.
+  // No controller writes ResourceQuota status in this test, so use a fast clock to shorten the wait for that
+  // status.
   const api = await Harness.start({ clock: { ...realClock, monotonic: () => realClock.monotonic() * 50 } });
   await api.make('/api/v1/namespaces/default/serviceaccounts', { metadata: { name: 'default' } });
   const random = randomFrom(options.seed);
@@ -133,8 +136,8 @@ export async function sendGenerated(options: {
       const answer =
         response.kind === 'body' ? Buffer.from(wholeBody(response.body)).toString().slice(0, 600) : '';
       const summary = `request ${i}: ${line} ${JSON.stringify(asked)} → ${response.code} ${answer}`;
-      // Kubernetes also answers 500 if a new object has a resourceVersion, if an apply does not fit the schema, or if an earlier
-      // request has deleted the ServiceCIDR.
+      // Kubernetes also answers 500 if a new object has a resourceVersion, if an apply does not fit the
+      // schema, or if an earlier request has deleted the ServiceCIDR.
       const isExpected =
         [503, 504].includes(response.code) ||
         /resourceVersion should not be set|failed to create typed patch object|serviceIP .* range is full/.test(

@@ -59,7 +59,10 @@ export interface Answer {
 }
 
 export interface Asked {
-  /** The user in the client certificate: a name, or a name and groups. The default is the administrator, and `null` means no user. */
+  /**
+   * The user in the client certificate: a name, or a name and groups. The default is the administrator, and
+   * `null` means no user.
+   */
   readonly as?: string | { readonly name: string; readonly groups: readonly string[] } | null;
   readonly token?: string;
   readonly body?: unknown;
@@ -155,7 +158,10 @@ export class Harness {
     return answer.json;
   }
 
-  /** Writes an object directly to the store. Use it for objects that validation would reject, such as Endpoints with loopback addresses. */
+  /**
+   * Writes an object directly to the store. Use it for objects that validation would reject, such as
+   * Endpoints with loopback addresses.
+   */
   async plant(type: ResourceType, object: object): Promise<void> {
     const resource = served(type);
     const { apiVersion, kind } = resource;
@@ -191,7 +197,10 @@ export function pod(name: string, spec: object = {}, metadata: object = {}): obj
   return { metadata: { name, ...metadata }, spec: { containers: [{ name: 'c', image: 'nginx' }], ...spec } };
 }
 
-/** Returns the user that a request without a certificate is authenticated as, or the status code if it is rejected. */
+/**
+ * Returns the user that a request without a certificate is authenticated as, or the status code if it is
+ * rejected.
+ */
 export const whoIs = async (api: Harness, asked: object) => {
   const { code, json } = await api.ask('POST /apis/authentication.k8s.io/v1/selfsubjectreviews', {
     as: null,

@@ -28,8 +28,8 @@ interface MemoryWatch {
 }
 
 /**
- * An in-memory model of etcd for tests, with a change log, revisions, transactions and watches. A watch event is delivered one event loop
- * turn after the write that caused it.
+ * An in-memory model of etcd for tests, with a change log, revisions, transactions and watches. A watch event
+ * is delivered one event loop turn after the write that caused it.
  */
 export class MemoryStore implements Store {
   revision = 1;
@@ -113,8 +113,8 @@ export class MemoryStore implements Store {
   }
 
   /**
-   * Rolls back to a revision, like an etcd that is restored from a snapshot. Each watch reconnects, and still waits for the revision that
-   * it expected before the rollback.
+   * Rolls back to a revision, like an etcd that is restored from a snapshot. Each watch reconnects, and still
+   * waits for the revision that it expected before the rollback.
    */
   restore(revision: number): void {
     this.#changes.length = this.#changes.findLastIndex((change) => change.revision <= revision) + 1;
@@ -123,7 +123,10 @@ export class MemoryStore implements Store {
     this.reconnectWatches();
   }
 
-  /** Exchanges the data with another store, like an etcd that restarts with another data directory. Each watch reconnects. */
+  /**
+   * Exchanges the data with another store, like an etcd that restarts with another data directory. Each watch
+   * reconnects.
+   */
   swapData(other: MemoryStore): void {
     other.#changes.push(...this.#changes.splice(0, Infinity, ...other.#changes.splice(0)));
     [this.revision, other.revision] = [other.revision, this.revision];
@@ -144,7 +147,10 @@ export class MemoryStore implements Store {
     for (const watch of this.#watches) this.#end(watch);
   }
 
-  /** Pauses or resumes the delivery of watch events and progress notifications. Pausing makes the cache fall behind. */
+  /**
+   * Pauses or resumes the delivery of watch events and progress notifications. Pausing makes the cache fall
+   * behind.
+   */
   holdBack(held: boolean): void {
     this.#heldBack = held;
     if (held) return;

@@ -10,7 +10,8 @@ const webhook = {
   sideEffects: 'None',
   rules: [rule],
   failurePolicy: 'Ignore',
-  // No server backs this webhook, but its failure policy lets requests pass, and its selector matches no object.
+  // No server backs this webhook, but its failure policy lets requests pass, and its selector matches no
+  // object.
   objectSelector: { matchLabels: { never: 'so' } },
   clientConfig: { service: { name: 's', namespace: 'default', path: '/check' } },
 };

@@ -8,7 +8,10 @@ import { createAuthority, issueCertificate } from '@kubelab/pki';
 /** A running aggregated API server, and what an API server needs to send requests to it. */
 export interface AggregatedServer {
   readonly folder: string;
-  /** The front proxy client certificate that API servers present to the aggregated server, and that certificate's CA. */
+  /**
+   * The front proxy client certificate that API servers present to the aggregated server, and that
+   * certificate's CA.
+   */
   readonly frontProxy: { readonly cert: string; readonly key: string };
   readonly frontProxyCa: string;
   /** The Service and the APIService to create. */

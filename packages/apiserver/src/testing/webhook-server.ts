@@ -18,8 +18,8 @@ export interface Review {
 }
 
 /**
- * Computes the webhook's response. An object becomes the AdmissionReview's `response` field, and a string becomes the whole body. A
- * function is called to write the HTTP response itself.
+ * Computes the webhook's response. An object becomes the AdmissionReview's `response` field, and a string
+ * becomes the whole body. A function is called to write the HTTP response itself.
  */
 export type Respond = (
   review: Review,

@@ -25,7 +25,8 @@ const LEFT_OUT = new Set(['coordination.k8s.io/leases', '/events', 'events.k8s.i
 const ROUTINE_ERROR_CODES = new Set([404, 409]);
 
 /**
- * Reports whether to trace a request. Writes are traced, and so are REST watches of custom resources, which probably come from operators.
+ * Reports whether to trace a request. Writes are traced, and so are REST watches of custom resources, which
+ * probably come from operators.
  * TRACE-3: Leases and Events are not traced, because they would push all other steps out of the ring buffer.
  */
 export function isTraced(
@@ -64,8 +65,9 @@ export class RequestTracer {
   }
 
   /**
-   * Call this before writing to etcd, while the parsed form of the old object is still in memory. `object` is undefined for a deletion, and
-   * `before` is undefined for a creation. Returns a function to call if the transaction succeeds.
+   * Call this before writing to etcd, while the parsed form of the old object is still in memory. `object` is
+   * undefined for a deletion, and `before` is undefined for a creation. Returns a function to call if the
+   * transaction succeeds.
    */
   storing(
     resource: ServedResource,
@@ -97,8 +99,8 @@ export class RequestTracer {
   }
 
   /**
-   * Wraps a watch's event source, and records a trace step whenever the watch delivers a change newer than `revision`. The server has to
-   * record these steps itself, because operators send no trace header.
+   * Wraps a watch's event source, and records a trace step whenever the watch delivers a change newer than
+   * `revision`. The server has to record these steps itself, because operators send no trace header.
    */
   watching(resource: ServedResource, source: EventSource, revision: number): EventSource {
     const { user, request } = this.#of;
@@ -128,8 +130,8 @@ export class RequestTracer {
   }
 
   /**
-   * Records a rejected request that has a trace header, because the rejection ends that trace. The error message is omitted, as it may
-   * quote the object.
+   * Records a rejected request that has a trace header, because the rejection ends that trace. The error
+   * message is omitted, as it may quote the object.
    */
   refused(resource: ServedResource, { code, status }: ApiError): void {
     const { request, info, startMs } = this.#of;
@@ -192,8 +194,8 @@ function tenths(ms: number): number {
 }
 
 /**
- * Returns a short summary of an object's state after a write, to distinguish the steps of a trace. The summary contains no user-supplied
- * text.
+ * Returns a short summary of an object's state after a write, to distinguish the steps of a trace. The
+ * summary contains no user-supplied text.
  */
 function stateSummary(
   group: string,

@@ -6,8 +6,9 @@ export const RING_CHARACTERS_MAX = 4 * 1024 * 1024;
 const WATCHERS_MAX = 1000;
 
 /**
- * A ring buffer of one server's latest trace steps. Each step is stored as one string, which is cheap for the garbage collector and holds
- * no reference to the request. Most steps are never read, so trace headers are only parsed on demand.
+ * A ring buffer of one server's latest trace steps. Each step is stored as one string, which is cheap for the
+ * garbage collector and holds no reference to the request. Most steps are never read, so trace headers are
+ * only parsed on demand.
  *
  * TRACE-1: the ring never holds more than `RING_CHARACTERS_MAX` characters.
  */
@@ -37,8 +38,8 @@ export class TraceRing {
   }
 
   /**
-   * Reports whether this revision is new to the watcher, and marks it as seen. This way, a client with many watches causes only one trace
-   * step per revision.
+   * Reports whether this revision is new to the watcher, and marks it as seen. This way, a client with many
+   * watches causes only one trace step per revision.
    */
   isNewTo(watcher: string, revision: number): boolean {
     if (revision <= (this.#sent.get(watcher) ?? 0)) return false;

@@ -1,8 +1,9 @@
 /**
- * The fields that the API server accepts although kubelab does not implement them. The API server's warnings and
- * `docs/reference/unimplemented.md` are generated from this table.
+ * The fields that the API server accepts although kubelab does not implement them. The API server's warnings
+ * and `docs/reference/unimplemented.md` are generated from this table.
  *
- * `scripts/api-fields.test.ts` checks that each field outside this table is mapped to the component that implements it.
+ * `scripts/api-fields.test.ts` checks that each field outside this table is mapped to the component that
+ * implements it.
  */
 import type { Feature } from '@kubelab/component-base/feature-gates';
 
@@ -10,13 +11,22 @@ export interface Gap {
   /** The names of the OpenAPI definitions that contain these fields. */
   readonly types: readonly string[];
   readonly fields: readonly string[];
-  /** Set if only some values of the field are unimplemented. The condition must not match the field's default value. */
+  /**
+   * Set if only some values of the field are unimplemented. The condition must not match the field's default
+   * value.
+   */
   readonly when?: Condition;
   /** What happens instead of the field's normal effect. */
   readonly instead: string;
-  /** The `reason` of the Event or pod status that also tells the user that the field is unimplemented, if there is one. */
+  /**
+   * The `reason` of the Event or pod status that also tells the user that the field is unimplemented, if
+   * there is one.
+   */
   readonly event?: string;
-  /** If set, the API server returns no warning for the field, because support for it depends on the node or the provisioner. */
+  /**
+   * If set, the API server returns no warning for the field, because support for it depends on the node or
+   * the provisioner.
+   */
   readonly isEventOnly?: true;
   /** The field works if this feature gate is enabled. */
   readonly needsGate?: Feature;
@@ -25,13 +35,15 @@ export interface Gap {
 export interface Condition {
   /** The text that follows "kubelab does not implement this field". */
   readonly text: string;
-  /** Reports whether this value of the field is unimplemented. `parent` is the object that contains the field. */
+  /**
+   * Reports whether this value of the field is unimplemented. `parent` is the object that contains the field.
+   */
   matches(value: unknown, parent: Readonly<Record<string, unknown>>): boolean;
 }
 
 /**
- * Returns the condition under which the field is unimplemented, such as " with the value true" (with a leading space). Returns an empty
- * string if the field is always unimplemented.
+ * Returns the condition under which the field is unimplemented, such as " with the value true" (with a
+ * leading space). Returns an empty string if the field is always unimplemented.
  */
 export function conditionText({ when, needsGate }: Gap): string {
   if (needsGate !== undefined) return ` without the ${needsGate} feature gate`;

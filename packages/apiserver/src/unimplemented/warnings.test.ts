@@ -14,7 +14,9 @@ const containers = [{ name: 'c', image: 'c' }];
 const hugePages = { name: 'pages', emptyDir: { medium: 'HugePages' } };
 const windows = { windowsOptions: { runAsUserName: 'a' } };
 
-/** Sends a request that must succeed, and returns the field paths that its warnings report as not implemented. */
+/**
+ * Sends a request that must succeed, and returns the field paths that its warnings report as not implemented.
+ */
 async function gaps(line: string, body: object, type?: string, server = api): Promise<string[]> {
   const { code, text, warnings } = await server.ask(line, { body, ...(type && { type }) });
   equal(code < 300, true, text);

@@ -1,4 +1,7 @@
-/** Finds the fields of an object that kubelab does not implement. Visits only the parts of the object that can contain such a field. */
+/**
+ * Finds the fields of an object that kubelab does not implement. Visits only the parts of the object that can
+ * contain such a field.
+ */
 import { type KubeObject, semanticEqual } from '@kubelab/api';
 import { definitionOf, everyResource, type Field, type ServedResource } from '@kubelab/api/server';
 import type { FeatureGates } from '@kubelab/component-base/feature-gates';
@@ -21,7 +24,10 @@ export class GapWarnings {
   readonly #gaps: readonly Gap[];
   /** The fields to check, by schema definition name. */
   readonly #plans = new Map<string, Plan>();
-  /** The fields to check for each kind, keyed by definition name. All versions of a kind use the fields of its storage version. */
+  /**
+   * The fields to check for each kind, keyed by definition name. All versions of a kind use the fields of its
+   * storage version.
+   */
   readonly #kinds = new Map<string, Plan>();
 
   constructor(features: FeatureGates) {
@@ -31,7 +37,10 @@ export class GapWarnings {
     );
   }
 
-  /** Returns warnings for the object's unimplemented fields. An update only warns about the fields that it sets or changes. */
+  /**
+   * Returns warnings for the object's unimplemented fields. An update only warns about the fields that it
+   * sets or changes.
+   */
   of(resource: ServedResource, object: KubeObject, old?: KubeObject): string[] {
     if (!BUILT_IN.has(resource.schema)) return [];
     const plan = this.#kinds.getOrInsertComputed(resource.schema, () =>
@@ -84,8 +93,8 @@ function collect(plan: Plan, object: object, prefix: string, found: Map<string, 
 }
 
 /**
- * Reports whether a value is an empty string, object or list. Helm charts often set `windowsOptions: {}` or `mountOptions: []`, which have
- * no effect.
+ * Reports whether a value is an empty string, object or list. Helm charts often set `windowsOptions: {}` or
+ * `mountOptions: []`, which have no effect.
  */
 function isEmpty(value: unknown): boolean {
   return value === '' || (typeof value === 'object' && Object.keys(value as object).length === 0);

@@ -1,6 +1,6 @@
 /**
- * Handles several versions of a built-in kind: one is stored, and the others are converted from it. Defaults, validation and columns use
- * the stored version, so there is only one set of rules for each kind.
+ * Handles several versions of a built-in kind: one is stored, and the others are converted from it. Defaults,
+ * validation and columns use the stored version, so there is only one set of rules for each kind.
  */
 import type { KubeObject } from '@kubelab/api';
 import {
@@ -52,8 +52,8 @@ function conversionOf(resource: ServedResource, stored: ServedResource): Convers
 }
 
 /**
- * Returns the storage version of a resource, which is its highest-priority version. That version is used even if it is not served, because
- * the storage version must not depend on a flag.
+ * Returns the storage version of a resource, which is its highest-priority version. That version is used even
+ * if it is not served, because the storage version must not depend on a flag.
  */
 export function storedVersionOf(resource: ServedResource): ServedResource {
   const other = STORED_AS[nameOf(resource)];
@@ -85,7 +85,10 @@ function versionConversion(conversion: Conversion, storedApiVersion: string): Ve
   };
 }
 
-/** Returns the kind's rules for this API version. Each rule that inspects an object first converts the object to the storage version. */
+/**
+ * Returns the kind's rules for this API version. Each rule that inspects an object first converts the object
+ * to the storage version.
+ */
 function rulesThrough({ rules }: ServedResource, stored: ServedResource, conversion: Conversion): KindRules {
   const toStored = (object: KubeObject): KubeObject => conversion.toStored(structuredClone(object));
   /** Converts the object to the storage version, applies `change`, and converts the result back in place. */
@@ -103,7 +106,8 @@ function rulesThrough({ rules }: ServedResource, stored: ServedResource, convers
     through(object, (other) => prepareForUpdate(stored, other, toStored(old), subresource));
   return {
     ...rules,
-    // Skip the checks for invalid finalizers and a missing spec here. They run when the object is validated in its storage version.
+    // Skip the checks for invalid finalizers and a missing spec here. They run when the object is validated
+    // in its storage version.
     acceptsAnyFinalizer: true,
     needsSpec: false,
     applyDefaults: (object) => through(object, (other) => applyDefaults(stored, other)),

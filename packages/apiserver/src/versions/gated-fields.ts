@@ -1,8 +1,13 @@
-/** Drops the fields whose feature gate is disabled. The schema table has each field's gates, from the markers in upstream's types. */
+/**
+ * Drops the fields whose feature gate is disabled. The schema table has each field's gates, from the markers
+ * in upstream's types.
+ */
 import { definitionOf, type Field, isObject } from '@kubelab/api/server';
 import { type Feature, type FeatureGates, KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
 
-/** A field with a disabled gate. In its path, `*` stands for each element of a list or each value of a map. */
+/**
+ * A field with a disabled gate. In its path, `*` stands for each element of a list or each value of a map.
+ */
 export interface GatedField {
   readonly path: readonly string[];
   readonly gate: string;

@@ -10,8 +10,8 @@ const STAGES: Readonly<Record<string, (resource: ServedResource) => boolean>> = 
 };
 
 /**
- * Parses upstream's settings: `api/all=true`, `api/beta=true`, `resource.k8s.io/v1beta2=true`, `batch/v1/cronjobs=false`. The most specific
- * setting wins, regardless of order.
+ * Parses upstream's settings: `api/all=true`, `api/beta=true`, `resource.k8s.io/v1beta2=true`,
+ * `batch/v1/cronjobs=false`. The most specific setting wins, regardless of order.
  */
 export function enabledResources(settings: readonly string[]): readonly ServedResource[] {
   const wanted = new Map<string, boolean>();

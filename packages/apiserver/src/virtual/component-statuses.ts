@@ -9,8 +9,9 @@ import type { Handlers } from '../registry/dispatch.ts';
 import type { Outcome } from '../request/messages.ts';
 
 /**
- * Returns the handlers for `kubectl get componentstatuses`. They check etcd with a request, and the other components through their leader
- * election Leases. Upstream probes localhost instead, but the components may run on other machines.
+ * Returns the handlers for `kubectl get componentstatuses`. They check etcd with a request, and the other
+ * components through their leader election Leases. Upstream probes localhost instead, but the components may
+ * run on other machines.
  */
 export function componentStatusHandlers(deps: {
   readonly objects: Objects;

@@ -26,7 +26,10 @@ export function reviewHandlers(deps: {
 }): Handlers {
   const { authenticator, authorizer, admission } = deps;
 
-  /** Decodes a review and runs admission for it, because webhooks may match reviews although they are not stored. */
+  /**
+   * Decodes a review and runs admission for it, because webhooks may match reviews although they are not
+   * stored.
+   */
   async function admitted(call: Call): Promise<object> {
     const review = await objectOfBody(call, call.resource);
     const attributes = attributesOf(call, 'CREATE', review, undefined);
@@ -127,8 +130,8 @@ function requestOf(spec: SubjectAccessReviewSpec, user: User): AccessRequest {
 }
 
 /**
- * Builds the 201 response for a review. An empty `metadata.name` is omitted, because the decoder fills in an empty string when the request
- * has no name.
+ * Builds the 201 response for a review. An empty `metadata.name` is omitted, because the decoder fills in an
+ * empty string when the request has no name.
  */
 function created(review: {
   readonly metadata?: { readonly name?: string | undefined } | undefined;

@@ -44,7 +44,10 @@ export interface Scope {
   readonly structType?: ((name: string) => CelType | undefined) | undefined;
 }
 
-/** Determines the type of every node and the matching overloads of every call. Returns the errors in the expression. */
+/**
+ * Determines the type of every node and the matching overloads of every call. Returns the errors in the
+ * expression.
+ */
 export function check(root: Expression, scope: Scope): Issue[] {
   const checker = new Checker(scope);
   checker.check(root);
@@ -59,7 +62,10 @@ class Checker {
   readonly #scope: Scope;
   readonly #locals: Map<string, CelType>[] = [];
   #bindings = new Bindings();
-  /** Greater than 0 while checking the arguments of `format`, the only function that accepts a list literal with mixed types. */
+  /**
+   * Greater than 0 while checking the arguments of `format`, the only function that accepts a list literal
+   * with mixed types.
+   */
   #mayMix = 0;
 
   constructor(scope: Scope) {
@@ -71,7 +77,10 @@ class Checker {
     return node.type;
   }
 
-  /** Resolves the final type of each node. A type that was inferred early may contain type parameters that were only bound later. */
+  /**
+   * Resolves the final type of each node. A type that was inferred early may contain type parameters that
+   * were only bound later.
+   */
   settle(node: Expression): void {
     node.type = this.#bindings.resolve(node.type ?? DYN, true);
     for (const child of childrenOf(node)) this.settle(child);
@@ -206,7 +215,10 @@ class Checker {
     );
   }
 
-  /** Reports a literal that is not a valid duration, timestamp or pattern for the function that it is passed to. */
+  /**
+   * Reports a literal that is not a valid duration, timestamp or pattern for the function that it is passed
+   * to.
+   */
   #checkLiteral({ name, args }: CallNode, overload: Overload | undefined): void {
     const literal = args.at(-1);
     if (!PARSING_FUNCTIONS.has(name) || literal?.kind !== 'literal' || typeof literal.value !== 'string')
@@ -319,7 +331,10 @@ const TYPE_NAMES: ReadonlyMap<string, CelType> = new Map<string, CelType>([
   ...['net.IP', 'net.CIDR'].map((name): [string, CelType] => [name, opaque(name)]),
 ]);
 
-/** Returns the dotted name, such as `a.b.c`, if the node is an identifier or a chain of field selections on an identifier. */
+/**
+ * Returns the dotted name, such as `a.b.c`, if the node is an identifier or a chain of field selections on an
+ * identifier.
+ */
 function qualifiedName(node: Expression): string | undefined {
   if (node.kind === 'identifier') return node.name;
   if (node.kind !== 'select' || node.isTest) return undefined;
@@ -366,7 +381,10 @@ export function childrenOf(node: Expression): readonly Expression[] {
   }
 }
 
-/** Reports whether the expression references the variable. A comprehension variable that shadows it does not count. */
+/**
+ * Reports whether the expression references the variable. A comprehension variable that shadows it does not
+ * count.
+ */
 export function namesVariable(node: Expression, variable: string): boolean {
   if (node.kind === 'identifier') return node.name === variable;
   if (node.kind === 'select' && node.qualifiedName === variable) return true;

@@ -18,7 +18,10 @@ export class Bindings {
     return param(`_var${Bindings.#fresh}`);
   }
 
-  /** Substitutes the bound type parameters in a type. Unbound ones are kept, or become `dyn` if `unknownIsDyn` is set. */
+  /**
+   * Substitutes the bound type parameters in a type. Unbound ones are kept, or become `dyn` if `unknownIsDyn`
+   * is set.
+   */
   resolve(type: CelType, unknownIsDyn = false): CelType {
     if (type.kind === 'param') {
       const bound = this.#bound.get(type.name);
@@ -30,7 +33,10 @@ export class Bindings {
     return params.every((inner, i) => inner === type.params[i]) ? type : { ...type, params };
   }
 
-  /** Reports whether a value of type `a` can be used where `b` is expected. As a side effect, it binds type parameters. */
+  /**
+   * Reports whether a value of type `a` can be used where `b` is expected. As a side effect, it binds type
+   * parameters.
+   */
   isAssignable(a: CelType, b: CelType): boolean {
     if (b.kind === 'param') {
       const fits = this.#bind(a, b);
@@ -50,8 +56,8 @@ export class Bindings {
   }
 
   /**
-   * Binds a type parameter to a type, and returns whether that succeeded. Returns undefined if the caller should try binding in the
-   * opposite direction.
+   * Binds a type parameter to a type, and returns whether that succeeded. Returns undefined if the caller
+   * should try binding in the opposite direction.
    */
   #bind(type: CelType, parameter: CelType): boolean | undefined {
     if (isSameType(type, parameter)) return true;

@@ -61,12 +61,18 @@ class Decision extends Opaque {
   }
 }
 
-/** Returns the value of the `authorizer` variable, which checks the permissions of the user who sent the request. */
+/**
+ * Returns the value of the `authorizer` variable, which checks the permissions of the user who sent the
+ * request.
+ */
 export function authorizerValue(ask: AskAuthorizer): Opaque {
   return new Check('Authorizer', ask, {});
 }
 
-/** Returns the value of `authorizer.requestResource`: an authorization check that is preconfigured with the request's resource. */
+/**
+ * Returns the value of `authorizer.requestResource`: an authorization check that is preconfigured with the
+ * request's resource.
+ */
 export function resourceCheckValue(ask: AskAuthorizer, about: Partial<AuthorizerQuestion>): Opaque {
   return new Check('ResourceCheck', ask, about);
 }

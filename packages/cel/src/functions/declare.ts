@@ -27,8 +27,8 @@ export interface Overload {
 type Implementation = (...args: never[]) => CelValue;
 
 /**
- * Declares a global function. For example, `declare('size(string) int', …)` is called as `size(x)`. The name may contain a dot, as in
- * `sets.contains(a, b)`.
+ * Declares a global function. For example, `declare('size(string) int', …)` is called as `size(x)`. The name
+ * may contain a dot, as in `sets.contains(a, b)`.
  */
 export function declare(signature: string, run: Implementation, id = ''): Overload {
   const [, name = '', args = '', result = ''] = /^(.+?)\((.*)\) ([^ ]+(?:, [^ ]+)*)$/.exec(signature) ?? [];
@@ -44,8 +44,8 @@ export function declare(signature: string, run: Implementation, id = ''): Overlo
 }
 
 /**
- * Declares a member function. For example, `declareMember('startsWith(string, string) bool', …)` is called as `x.startsWith(y)`. The first
- * parameter type is the type of the target.
+ * Declares a member function. For example, `declareMember('startsWith(string, string) bool', …)` is called as
+ * `x.startsWith(y)`. The first parameter type is the type of the target.
  */
 export function declareMember(signature: string, run: Implementation, id = ''): Overload {
   return { ...declare(signature, run, id), isMember: true };

@@ -13,7 +13,8 @@ import { uriError } from './url.ts';
 type Check = (text: string) => readonly string[];
 
 /**
- * Turns a validator for names into a validator for name prefixes. A prefix may end with a dash, because more characters will be appended.
+ * Turns a validator for names into a validator for name prefixes. A prefix may end with a dash, because more
+ * characters will be appended.
  */
 const forPrefix =
   (check: Check): Check =>

@@ -55,8 +55,8 @@ class Cidr extends Opaque {
 }
 
 /**
- * Returns an error message if the text is not a valid IP address, or undefined if it is valid. Zones and IPv4-mapped IPv6 addresses are
- * rejected, as in upstream.
+ * Returns an error message if the text is not a valid IP address, or undefined if it is valid. Zones and
+ * IPv4-mapped IPv6 addresses are rejected, as in upstream.
  */
 function addressError(text: string): string | undefined {
   if (text.includes('%')) return `IP address "${text}" with zone value is not allowed`;

@@ -27,7 +27,10 @@ function isZero(value: CelValue): boolean {
   return value === null || sizeOf(value) === 0 || [false, 0n, 0].some((zero) => isEqual(value, zero));
 }
 
-/** Looks up a map key, a field or a list index. Returns an empty optional instead of throwing if it is missing. */
+/**
+ * Looks up a map key, a field or a list index. Returns an empty optional instead of throwing if it is
+ * missing.
+ */
 export function findOptional(container: CelValue, key: CelValue): Optional {
   const inner = container instanceof Optional ? container.value : container;
   if (inner === undefined) return Optional.none;

@@ -8,7 +8,10 @@ import { declareMember, type Overload } from './declare.ts';
 const PATTERNS_MAX = 1000;
 const patterns = new Map<string, RE2JS>();
 
-/** Compiles a pattern with RE2, as Go does, so matching takes time linear in the length of the text. Throws for an invalid pattern. */
+/**
+ * Compiles a pattern with RE2, as Go does, so matching takes time linear in the length of the text. Throws
+ * for an invalid pattern.
+ */
 export function compilePattern(pattern: string): RE2JS {
   const known = patterns.get(pattern);
   if (known !== undefined) return known;

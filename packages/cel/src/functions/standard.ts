@@ -220,8 +220,8 @@ const text: readonly Overload[] = [
 ];
 
 /**
- * The CEL functions that extract a part of a timestamp. All are zero-based, except `getFullYear` and `getDate`. Day 0 of the week is
- * Sunday.
+ * The CEL functions that extract a part of a timestamp. All are zero-based, except `getFullYear` and
+ * `getDate`. Day 0 of the week is Sunday.
  */
 const DATE_PARTS: Readonly<Record<string, (date: Date) => number>> = {
   getFullYear: (date) => date.getUTCFullYear(),
@@ -267,7 +267,8 @@ function insertAll(map: LiteralMap, more: CelMap): LiteralMap {
 export const STANDARD: readonly Overload[] = [
   ...arithmetic,
   declare('_?_:_(bool, A, A) A', (condition: boolean, yes: CelValue, no: CelValue) => (condition ? yes : no)),
-  // The map can be changed in place, because it is a comprehension's accumulator and nothing else refers to it yet.
+  // The map can be changed in place, because it is a comprehension's accumulator and nothing else refers to
+  // it yet.
   declare('cel.@mapInsert(map(A, B), A, B) map(A, B)', insert),
   declare('cel.@mapInsert(map(A, B), map(A, B)) map(A, B)', insertAll),
   ...comparison,

@@ -27,7 +27,10 @@ export interface SelectNode extends Node {
   readonly field: string;
   /** `has(operand.field)`. */
   readonly isTest: boolean;
-  /** Set by the checker if the whole dotted expression is the name of one variable or type, such as `google.protobuf.Duration`. */
+  /**
+   * Set by the checker if the whole dotted expression is the name of one variable or type, such as
+   * `google.protobuf.Duration`.
+   */
   qualifiedName?: string;
 }
 
@@ -68,7 +71,10 @@ export interface StructNode extends Node {
 export interface ComprehensionNode extends Node {
   readonly kind: 'comprehension';
   readonly range: Expression;
-  /** The loop variables. If there are two, they are the index and the item of a list, or the key and the value of a map. */
+  /**
+   * The loop variables. If there are two, they are the index and the item of a list, or the key and the value
+   * of a map.
+   */
   readonly variables: readonly string[];
   readonly accumulator: string;
   readonly start: Expression;

@@ -12,7 +12,10 @@ export interface Token {
   readonly value?: Literal;
 }
 
-/** Thrown by the lexer and the parser. The environment converts it to a CompileError, which includes the source text. */
+/**
+ * Thrown by the lexer and the parser. The environment converts it to a CompileError, which includes the
+ * source text.
+ */
 export class SyntaxIssue extends Error implements Issue {
   override readonly name = 'SyntaxIssue';
   readonly position: number;

@@ -66,7 +66,10 @@ const existsOne: Make = ([predicate], _args, at) => ({
   result: call('_==_', at, accumulated(at), literal(1n, at)),
 });
 
-/** Builds a macro that collects results into a list or map. Its last arguments are `transform`, or `filter, transform`. */
+/**
+ * Builds a macro that collects results into a list or map. Its last arguments are `transform`, or
+ * `filter, transform`.
+ */
 function collect(
   start: Expression['kind'] & ('list' | 'map'),
   append: (transform: Expression, args: readonly Expression[], at: number) => Expression,
@@ -122,8 +125,8 @@ function presenceTest({ args: [field] }: CallNode): Expression {
 }
 
 /**
- * Binds a variable to a value as cel-go does, by building a comprehension over an empty list. The variable is the comprehension's
- * accumulator, and the value is its initial value.
+ * Binds a variable to a value as cel-go does, by building a comprehension over an empty list. The variable is
+ * the comprehension's accumulator, and the value is its initial value.
  */
 function bind([variable, value, result]: readonly (Expression | undefined)[], position: number): Expression {
   return {
@@ -140,8 +143,8 @@ function bind([variable, value, result]: readonly (Expression | undefined)[], po
 }
 
 /**
- * Expands a macro such as `x.optMap(v, f(v))`. If `x` is empty, the result is empty. Otherwise the value of `x` is bound to `v` and `f(v)`
- * is evaluated.
+ * Expands a macro such as `x.optMap(v, f(v))`. If `x` is empty, the result is empty. Otherwise the value of
+ * `x` is bound to `v` and `f(v)` is evaluated.
  */
 function optionalMap(
   { target, args: [variable, transform], position }: CallNode,

@@ -184,8 +184,8 @@ class Parser {
   }
 
   /**
-   * Parses the type name of a struct literal such as `Object.spec{…}`. If no `{` follows the dotted name, returns undefined and consumes no
-   * tokens.
+   * Parses the type name of a struct literal such as `Object.spec{…}`. If no `{` follows the dotted name,
+   * returns undefined and consumes no tokens.
    */
   #structName(first: string): string | undefined {
     let at = this.#next;
@@ -200,7 +200,10 @@ class Parser {
     return name;
   }
 
-  /** Reads comma-separated items up to `closing`. A trailing comma is allowed, and a `?` makes an item optional. */
+  /**
+   * Reads comma-separated items up to `closing`. A trailing comma is allowed, and a `?` makes an item
+   * optional.
+   */
   #items<T>(closing: string, read: (isOptional: boolean) => T, startsOptional = false): T[] {
     const items: T[] = [];
     for (let isMarked = startsOptional; isMarked || this.#takeIf(closing) === undefined; isMarked = false) {

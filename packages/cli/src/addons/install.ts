@@ -23,8 +23,8 @@ import { NAMESPACE } from './core/kubeadm-workloads.ts';
 import { addonObjects, proxyOptionsPatch } from './core/objects.ts';
 
 /**
- * An annotation that is set on the kube-system namespace once the add-ons are installed. It keeps kubelab from recreating add-on objects
- * that a user deletes later.
+ * An annotation that is set on the kube-system namespace once the add-ons are installed. It keeps kubelab
+ * from recreating add-on objects that a user deletes later.
  */
 const INSTALLED = 'kubelab.dev/kind-addons-installed';
 const CONTROL_PLANE = ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
@@ -48,8 +48,9 @@ interface Start {
 }
 
 /**
- * In a new cluster, installs the add-ons and waits for their pods. In an existing cluster, only waits for the add-ons' existing pods.
- * As in kind, it is not an error if the cluster's configuration prevents the pods from starting.
+ * In a new cluster, installs the add-ons and waits for their pods. In an existing cluster, only waits for the
+ * add-ons' existing pods. As in kind, it is not an error if the cluster's configuration prevents the pods
+ * from starting.
  */
 export async function addonsReady(
   waiter: Waiter,
@@ -85,8 +86,9 @@ export async function addonsReady(
 }
 
 async function install(client: KubeClient, lab: DriverLab): Promise<void> {
-  // An earlier attempt may have created some objects, so get each one before creating it. Relying on AlreadyExists would not work for a
-  // Service with a fixed address, where `create` fails with a different error.
+  // An earlier attempt may have created some objects, so get each one before creating it. Relying on
+  // AlreadyExists would not work for a Service with a fixed address, where `create` fails with a different
+  // error.
   for (const { type, object } of addonObjects(lab.plan)) {
     const { namespace, name = '' } = object.metadata;
     if ((await client.get(type, { namespace, name }).catch(ignoring('NotFound'))) === undefined)
@@ -98,7 +100,9 @@ async function install(client: KubeClient, lab: DriverLab): Promise<void> {
   await client.patch(Namespace, { name: NAMESPACE }, patch, { type: 'merge' });
 }
 
-/** Applies a changed `--proxy-mode` or `--ipvs-scheduler`. Returns true if that replaces kube-proxy's pods. */
+/**
+ * Applies a changed `--proxy-mode` or `--ipvs-scheduler`. Returns true if that replaces kube-proxy's pods.
+ */
 export async function updateProxy(client: KubeClient, plan: LabPlan): Promise<boolean> {
   const proxy = { namespace: NAMESPACE, name: 'kube-proxy' };
   const config = await client.get(ConfigMap, proxy).catch(ignoring('NotFound'));
@@ -141,8 +145,8 @@ async function missingPods(client: KubeClient, components: readonly string[]): P
 }
 
 /**
- * Lists the add-ons' pods that have not become ready again since their nodes started. Pods that the user has broken are left out, so that
- * they do not delay the start.
+ * Lists the add-ons' pods that have not become ready again since their nodes started. Pods that the user has
+ * broken are left out, so that they do not delay the start.
  */
 async function unreadyAddons(
   client: KubeClient,

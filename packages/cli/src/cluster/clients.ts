@@ -7,7 +7,10 @@ import { storeAccess } from '@kubelab/lab/folder';
 import { type OutsideStore, requireCapability } from '@kubelab/lab/plan';
 import type { EtcdClient } from '@kubelab/rpc/client';
 
-/** Returns an API client with the lab administrator's credentials. Declare it with `using` to close it at the end of the block. */
+/**
+ * Returns an API client with the lab administrator's credentials. Declare it with `using` to close it at the
+ * end of the block.
+ */
 export async function adminClient(lab: DriverLab): Promise<KubeClient & Disposable> {
   requireCapability(lab.plan, 'hasControlPlane');
   const { url, identity } = await adminAccess(lab);

@@ -11,8 +11,9 @@ const AUTOUPDATE = 'rbac.authorization.kubernetes.io/autoupdate';
 export class ApiUnavailableError extends Error {}
 
 /**
- * Grants the controllers the permissions that were added to the checkout. An API server only does that when it
- * starts. The file is loaded by its path, because this command may run from a bundle that predates the edit.
+ * Grants the controllers the permissions that were added to the checkout. An API server only does that when
+ * it starts. The file is loaded by its path, because this command may run from a bundle that predates the
+ * edit.
  */
 export async function addControllerRoles(lab: OpenLab): Promise<void> {
   if (CHECKOUT === undefined) return;

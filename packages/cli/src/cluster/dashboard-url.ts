@@ -4,7 +4,9 @@ import type { DriverLab } from '@kubelab/lab';
 import { membersOf, pageUrl } from '@kubelab/lab/plan';
 import { makeKey, visitSecret } from '@kubelab/ui-common/access-key';
 
-/** Like `localDashboardUrl`, but for the user's browser, which reaches a Codespace through a forwarded port. */
+/**
+ * Like `localDashboardUrl`, but for the user's browser, which reaches a Codespace through a forwarded port.
+ */
 export async function dashboardUrl(lab: DriverLab): Promise<string | undefined> {
   const local = await localDashboardUrl(lab);
   const { CODESPACE_NAME: name, GITHUB_CODESPACES_PORT_FORWARDING_DOMAIN: domain } = process.env;

@@ -9,7 +9,10 @@ import { describeLab, findMember, type MemberPlan, membersOf } from '@kubelab/la
 
 const CONNECT_MS = 10_000;
 
-/** Connects its standard input and output to a TCP port. It writes one byte first, to signal that the connection is open. */
+/**
+ * Connects its standard input and output to a TCP port. It writes one byte first, to signal that the
+ * connection is open.
+ */
 const RELAY = `
 const [, host, port] = process.argv;
 const socket = require('net').connect({ host, port, allowHalfOpen: true, noDelay: true, timeout: ${CONNECT_MS} });
@@ -21,7 +24,10 @@ socket.on('connect', () => {
   process.stdin.pipe(socket.setTimeout(0)).pipe(process.stdout);
 });`;
 
-/** Opens a connection from one of the lab's running nodes, for addresses that only the lab's network can reach and that have no pod. */
+/**
+ * Opens a connection from one of the lab's running nodes, for addresses that only the lab's network can reach
+ * and that have no pod.
+ */
 export async function dialFromNode(lab: OpenLab, host: string, port: number): Promise<Duplex> {
   const states = await lab.driver.status(lab);
   const node = membersOf(lab.plan, 'node').find(
@@ -63,7 +69,8 @@ async function dialFrom(lab: OpenLab, member: MemberPlan, host: string, port: nu
   await once(child.stdout, 'readable');
   if (String(child.stdout.read(1)) !== '+')
     throw new Error(`${member.name} cannot connect to port ${port} of ${host}: ${(await complaint).trim()}`);
-  // The relay exits when the server has finished. Its closed input must not abort the stream, because output may still be buffered.
+  // The relay exits when the server has finished. Its closed input must not abort the stream, because output
+  // may still be buffered.
   const input = new PassThrough();
   input
     .pipe(child.stdin)

@@ -14,7 +14,9 @@ export async function isNetworkHidden({ plan }: Pick<DriverLab, 'plan'>): Promis
   return engine?.isInVm === true || engine?.isRootless === true;
 }
 
-/** Makes a test connection, unless that would take the default route, where a VPN or a proxy may accept it. */
+/**
+ * Makes a test connection, unless that would take the default route, where a VPN or a proxy may accept it.
+ */
 export async function canConnectDirectly(lab: DriverLab, host: string, port: number): Promise<boolean> {
   if (isIP(host) !== 0 && !isOnOwnSubnet(host) && (await isNetworkHidden(lab))) return false;
   return await canConnect({ host, port, timeout: CONNECT_MS });

@@ -8,9 +8,9 @@ const API_MS = 5000;
 const ATTEMPTS_MAX = 5;
 
 /**
- * A script that sends the signal `$2` to the kubelet, which it finds by its kubeconfig path `$1`. It waits up to
- * 20 seconds for the kubelet to exit, or to delete the request file `$3` if there is one. A kubelet that takes
- * no requests has not created that file's folder.
+ * A script that sends the signal `$2` to the kubelet, which it finds by its kubeconfig path `$1`. It waits up
+ * to 20 seconds for the kubelet to exit, or to delete the request file `$3` if there is one. A kubelet that
+ * takes no requests has not created that file's folder.
  */
 const TELL = `
 for pid in $(ls /proc); do
@@ -28,8 +28,8 @@ for pid in $(ls /proc); do
 done`;
 
 /**
- * These run before `TELL`. The file `$4` marks a kubelet that was asked to stop its containers, and so runs no pods
- * until it restarts. A kubelet deletes the file when it starts.
+ * These run before `TELL`. The file `$4` marks a kubelet that was asked to stop its containers, and so runs
+ * no pods until it restarts. A kubelet deletes the file when it starts.
  */
 const MARK_FROZEN = 'touch "$4" || exit 0';
 const ONLY_IF_FROZEN = 'rm "$4" || exit 0; echo frozen';
@@ -54,8 +54,8 @@ async function nodesWithContainers(lab: OpenLab, members: readonly MemberPlan[])
 }
 
 /**
- * Stops the containers of the running nodes gracefully, without failing their pods. Critical pods stop once the
- * other pods of all nodes have, because preStop hooks may need DNS or the API.
+ * Stops the containers of the running nodes gracefully, without failing their pods. Critical pods stop once
+ * the other pods of all nodes have, because preStop hooks may need DNS or the API.
  */
 export async function stopContainersOf(lab: OpenLab, members: readonly MemberPlan[]): Promise<void> {
   const nodes = await nodesWithContainers(lab, members);
@@ -66,8 +66,8 @@ export async function stopContainersOf(lab: OpenLab, members: readonly MemberPla
 }
 
 /**
- * Restarts the kubelets that an interrupted command left frozen after `stopContainersOf`, so that they run their
- * pods again. Returns the names of their nodes.
+ * Restarts the kubelets that an interrupted command left frozen after `stopContainersOf`, so that they run
+ * their pods again. Returns the names of their nodes.
  */
 export async function restartFrozenKubelets(lab: OpenLab, members: readonly MemberPlan[]): Promise<string[]> {
   const nodes = await nodesWithContainers(lab, members);
@@ -82,8 +82,8 @@ export async function restartFrozenKubelets(lab: OpenLab, members: readonly Memb
 }
 
 /**
- * Adds or removes the taint of a stopping node. Errors are ignored, so that a node can be stopped and started while the API is down. The
- * supervisor removes a taint that is left behind.
+ * Adds or removes the taint of a stopping node. Errors are ignored, so that a node can be stopped and started
+ * while the API is down. The supervisor removes a taint that is left behind.
  */
 export async function setStopping(lab: OpenLab, { name }: MemberPlan, isStopping: boolean): Promise<void> {
   // Skip a node that joined another lab, because this machine has no administrator credentials for that lab.
@@ -104,7 +104,8 @@ export async function setStopping(lab: OpenLab, { name }: MemberPlan, isStopping
 export async function endPodsOf(lab: OpenLab, node: MemberPlan): Promise<void> {
   if ((await lab.driver.status(lab)).get(node.name)?.state !== 'running') return;
   await setStopping(lab, node, true);
-  // If several nodes share a process, a signal would shut down all of them, so ask the supervisor to stop only this node.
+  // If several nodes share a process, a signal would shut down all of them, so ask the supervisor to stop
+  // only this node.
   if (node.process !== undefined)
     await askSupervisor(lab.folder.socket, { op: 'power-off', member: node.name });
   else await tellKubelet(lab, node, 'PWR');

@@ -8,7 +8,10 @@ import { examineUnits } from './node-units.ts';
 
 /** A member that exits this many times during startup is not expected to recover. */
 const EXITS_MAX = 5;
-/** A crashing systemd unit that has been restarted this many times is not expected to recover. systemd restarts it every 10 seconds. */
+/**
+ * A crashing systemd unit that has been restarted this many times is not expected to recover. systemd
+ * restarts it every 10 seconds.
+ */
 const UNIT_RESTARTS_MAX = 2;
 /** The interval at which the units, processes and static pods inside a node are checked. */
 const NODES_MS = 4000;
@@ -43,7 +46,10 @@ export class FailingMembers {
     return counts.filter(({ ends }) => ends > 0).toSorted((a, b) => b.ends - a.ends)[0];
   }
 
-  /** Describes the member that has crashed most often, or an awaited one that is cut off. Throws if a crashing one will not recover. */
+  /**
+   * Describes the member that has crashed most often, or an awaited one that is cut off. Throws if a crashing
+   * one will not recover.
+   */
   async describe(): Promise<string | undefined> {
     const states = await this.#lab.driver.status(this.#lab);
     if (performance.now() >= this.#nodesDueMs) {
@@ -68,7 +74,10 @@ export class FailingMembers {
     throw new Error(`${text} (see "kubelab ${command}")`);
   }
 
-  /** Checks the processes and systemd units of a node, because a node keeps running even if its kubelet or its runtime crashes. */
+  /**
+   * Checks the processes and systemd units of a node, because a node keeps running even if its kubelet or its
+   * runtime crashes.
+   */
   async #checkAwaitedNode(): Promise<void> {
     const lab = this.#lab;
     const [member] = this.awaited;
@@ -99,7 +108,8 @@ export class FailingMembers {
       if (node === undefined || states.get(host)?.state !== 'running') continue;
       // The log only serves to fail early. Without it, the caller keeps waiting until its deadline.
       const log = (await tryRun(await driver.logCommand(lab, node, false))) ?? '';
-      // On a node that was already running, a pod's last failure may be minutes old, because the kubelet backs off.
+      // On a node that was already running, a pod's last failure may be minutes old, because the kubelet
+      // backs off.
       const entries = entriesSince(
         log.split('\n'),
         this.#before.get(host)?.state === 'running' ? 0 : this.#sinceMs,

@@ -11,7 +11,9 @@ import { LabFolder } from '@kubelab/lab';
 import { recordedProcesses } from '@kubelab/lab/processes';
 import { awaitFinisher, endFinisher } from './finisher.ts';
 
-/** A stand-in for kubelab. Its `start` waits for the file `go`, and then writes its arguments to `started`. */
+/**
+ * A stand-in for kubelab. Its `start` waits for the file `go`, and then writes its arguments to `started`.
+ */
 const COMMAND = `
 import { existsSync, writeFileSync } from 'node:fs';
 import { setTimeout as delay } from 'node:timers/promises';

@@ -21,7 +21,10 @@ const CONNECT_MS = 10_000;
 
 export const FORWARDED = 'forwarded until you press Ctrl+C';
 
-/** Listens on loopback, and forwards each connection to one that `dial` opens. `onListening` gets the local port. */
+/**
+ * Listens on loopback, and forwards each connection to one that `dial` opens. `onListening` gets the local
+ * port.
+ */
 export async function forwardUntilInterrupted(
   localPort: number,
   dial: () => Promise<Duplex>,
@@ -45,7 +48,10 @@ export async function forwardUntilInterrupted(
   server.close();
 }
 
-/** Connects to a pod through the API server. Unlike `kubectl port-forward`, it uses the pod's address, as a Service does. */
+/**
+ * Connects to a pod through the API server. Unlike `kubectl port-forward`, it uses the pod's address, as a
+ * Service does.
+ */
 export async function dialPod(lab: DriverLab, { namespace, pod, address, port }: PodPort): Promise<Duplex> {
   const { url, identity } = await adminAccess(lab);
   const path = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(pod)}/portforward`;

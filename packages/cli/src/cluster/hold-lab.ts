@@ -7,8 +7,8 @@ import { awaitFinisher } from './finisher.ts';
 type Tell = (line: string) => void;
 
 /**
- * Waits for the commands that change the lab, and makes later ones wait until the result is disposed. The result
- * has the lab as those commands have left it. Throws if one of them has removed it.
+ * Waits for the commands that change the lab, and makes later ones wait until the result is disposed. The
+ * result has the lab as those commands have left it. Throws if one of them has removed it.
  */
 export async function holdLab(
   opened: OpenLab,

@@ -41,7 +41,9 @@ function holds(folder: string, volume: PersistentVolume): boolean {
   return isAtOrBelow(pathOfVolume(volume) ?? '', folder);
 }
 
-/** Names the files on a node that belong to none of the `named` volumes, and that nothing is about to delete. */
+/**
+ * Names the files on a node that belong to none of the `named` volumes, and that nothing is about to delete.
+ */
 export function otherFiles(
   { handles, paths }: Pick<StoredData, 'handles' | 'paths'>,
   node: Node | undefined,
@@ -57,7 +59,10 @@ export function otherFiles(
   ];
 }
 
-/** Returns the nodes that store a volume's data. For a `hostPath` volume without node affinity, these are the nodes where its pods run. */
+/**
+ * Returns the nodes that store a volume's data. For a `hostPath` volume without node affinity, these are the
+ * nodes where its pods run.
+ */
 function placesOf(volume: PersistentVolume, nodes: readonly Node[], pods: readonly Pod[]): string[] {
   const { nodeAffinity, hostPath, claimRef, csi } = volume.spec ?? {};
   // The affinity of a shared volume only limits where it is used.
@@ -103,8 +108,8 @@ export function claimNameOf({ metadata, spec, status }: PersistentVolume): strin
 }
 
 /**
- * Deletes the claims that are bound to the volumes. A claim stays in Terminating while a pod uses it. If the claim belongs to a
- * StatefulSet, the StatefulSet recreates it once it is gone.
+ * Deletes the claims that are bound to the volumes. A claim stays in Terminating while a pod uses it. If the
+ * claim belongs to a StatefulSet, the StatefulSet recreates it once it is gone.
  */
 export async function deleteClaims(client: KubeClient, volumes: readonly PersistentVolume[]): Promise<void> {
   // Skip Released volumes, because their claimRef may now refer to a different claim.
@@ -114,7 +119,9 @@ export async function deleteClaims(client: KubeClient, volumes: readonly Persist
   }
 }
 
-/** Deletes the PersistentVolumes of a removed node, because the node's provisioner can no longer delete them. */
+/**
+ * Deletes the PersistentVolumes of a removed node, because the node's provisioner can no longer delete them.
+ */
 export async function deleteVolumes(client: KubeClient, volumes: readonly PersistentVolume[]): Promise<void> {
   for (const { metadata } of volumes)
     await client.delete(PersistentVolume, { name: metadata.name }).catch(ignoring('NotFound'));

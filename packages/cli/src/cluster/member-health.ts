@@ -29,7 +29,9 @@ import { dnsReady, nodesReady, READY_MS, until, type Waiter } from './wait-ready
 
 type States = ReadonlyMap<string, MemberStatus>;
 
-/** The port that shows whether a member works, and its health endpoint. Without one, a connection is enough. */
+/**
+ * The port that shows whether a member works, and its health endpoint. Without one, a connection is enough.
+ */
 const HEALTH: Partial<Record<MemberKind, readonly [port: string, path?: string]>> = {
   apiserver: ['rest', '/readyz'],
   scheduler: ['https', '/readyz'],
@@ -45,7 +47,9 @@ const BLOCKED_MS = 2000;
 /** Matches the place that `lastError` adds. An error with one is a bug, so another attempt would fail too. */
 const WITH_PLACE = /\.ts:\d+\)$/;
 
-/** Returns the time by the members' clock, which differs from this machine's if they run in a virtual machine. */
+/**
+ * Returns the time by the members' clock, which differs from this machine's if they run in a virtual machine.
+ */
 export async function membersClock(lab: OpenLab): Promise<() => number> {
   const offsetMs = ((await lab.driver.wake?.(() => undefined)) ?? Date.now()) - Date.now();
   return () => Date.now() + offsetMs;
@@ -127,7 +131,10 @@ class StartingMembers extends FailingMembers {
   }
 }
 
-/** Returns the members that are stopped, paused, cut off or crash-looping. A static pod that is starting is not. */
+/**
+ * Returns the members that are stopped, paused, cut off or crash-looping. A static pod that is starting is
+ * not.
+ */
 async function unavailableMembers(lab: OpenLab, states: States): Promise<Set<string>> {
   const stopped = [...lab.state.down, ...(await withoutManifests(lab)).map(({ name }) => name)];
   const isOut = ({ name, host }: MemberPlan): boolean => {

@@ -4,8 +4,8 @@ import { tryRun } from '@kubelab/lab/processes';
 import { explainUnits, type UnitProblem, UNITS_SCRIPT } from '../core/node-units.ts';
 
 /**
- * Queries a node's systemd for problems with its kubelet and container runtime. Returns undefined if the node has no systemd, is not
- * running, or is still booting.
+ * Queries a node's systemd for problems with its kubelet and container runtime. Returns undefined if the node
+ * has no systemd, is not running, or is still booting.
  */
 export async function examineUnits(lab: OpenLab, name: string): Promise<UnitProblem | undefined> {
   const node = findMember(lab.plan, name);

@@ -1,4 +1,6 @@
-/** Parses the arguments that identify an object, in the forms that kubectl accepts. Used by `why` and `trace`. */
+/**
+ * Parses the arguments that identify an object, in the forms that kubectl accepts. Used by `why` and `trace`.
+ */
 import { ignoring } from '@kubelab/api';
 import { discoverResources } from '@kubelab/api/discovery';
 import type { KubeClient } from '@kubelab/client';
@@ -51,8 +53,8 @@ export function chooseOutput<T>(
 }
 
 /**
- * Returns the namespace from the flag, the kubeconfig context, or `default`, in that order. As in kubectl, an empty `--namespace=` is
- * ignored.
+ * Returns the namespace from the flag, the kubeconfig context, or `default`, in that order. As in kubectl, an
+ * empty `--namespace=` is ignored.
  */
 export async function chooseNamespace(lab: DriverLab, flag: string | undefined): Promise<string> {
   return flag || (await contextNamespace(lab)) || 'default';
@@ -82,8 +84,8 @@ export async function findSubject(
 }
 
 /**
- * Returns a function that reads an API path, and returns undefined if the object does not exist. With `lab`, it
- * can also ask for another form of a list, which the client cannot.
+ * Returns a function that reads an API path, and returns undefined if the object does not exist. With `lab`,
+ * it can also ask for another form of a list, which the client cannot.
  */
 export function readerOf(client: KubeClient, lab?: DriverLab): Read {
   return async <T>(path: string, accept?: string) =>

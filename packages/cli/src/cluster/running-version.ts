@@ -14,7 +14,10 @@ export function describeVersion(version: string): string {
   return version === '' ? 'an earlier version of kubelab' : `kubelab ${version}`;
 }
 
-/** If the lab runs another version, returns a clause that says so. Throws for a lab that only Compose can update. */
+/**
+ * If the lab runs another version, returns a clause that says so. Throws for a lab that only Compose can
+ * update.
+ */
 export function otherVersion(plan: LabPlan, states: States): string | undefined {
   const version = plan.members
     .map(({ name }) => states.get(name)?.version)

@@ -26,13 +26,16 @@ import type { FailingMembers } from './failing.ts';
 
 /** The polling interval is a fraction of the time waited so far, within these bounds. */
 const POLL = { share: 1 / 20, minMs: 20, maxMs: 250 };
-/** Checks for crash-looping components are less frequent, because with Docker each check runs several commands. */
+/**
+ * Checks for crash-looping components are less frequent, because with Docker each check runs several
+ * commands.
+ */
 const FAILING_POLL = { share: 1 / 5, minMs: 1000, maxMs: 5000 };
 /** The readiness timeout. It is long enough for a first start, which includes compilation. */
 export const READY_MS = 180_000;
 /**
- * A node writes the configuration of the built-in CNI plugin within this time after its kubelet has started, unless the user has removed
- * it.
+ * A node writes the configuration of the built-in CNI plugin within this time after its kubelet has started,
+ * unless the user has removed it.
  */
 const CNI_MS = 20_000;
 const NO_API = 'the API server is not responding yet';
@@ -44,8 +47,8 @@ function intervalMs({ share, minMs, maxMs }: typeof POLL, startMs: number): numb
 }
 
 /**
- * The settings for waiting until a lab is ready. `tell` reports what is still missing. The wait fails early if a component is
- * crash-looping.
+ * The settings for waiting until a lab is ready. `tell` reports what is still missing. The wait fails early
+ * if a component is crash-looping.
  */
 export interface Waiter {
   readonly lab: OpenLab;
@@ -60,8 +63,8 @@ export class WaitTimeout extends Error {}
 class WaitFailure extends Error {}
 
 /**
- * Polls until `check` returns undefined. Until then, `check` returns a description of what is still missing, which becomes the error
- * message on a timeout.
+ * Polls until `check` returns undefined. Until then, `check` returns a description of what is still missing,
+ * which becomes the error message on a timeout.
  */
 export async function until(
   what: string,
@@ -91,8 +94,9 @@ export async function until(
 }
 
 /**
- * Returns an error's message for the progress line. Connections are refused until the API server listens, and the load
- * balancer closes them until one is ready. Node.js has two different messages for ECONNRESET, so a fixed one is used instead.
+ * Returns an error's message for the progress line. Connections are refused until the API server listens, and
+ * the load balancer closes them until one is ready. Node.js has two different messages for ECONNRESET, so a
+ * fixed one is used instead.
  */
 function reasonOf(error: unknown): string {
   if (error instanceof WaitFailure) throw error;
@@ -110,7 +114,8 @@ function connectionError(text: string): string {
 /** Waits until etcd has a leader. */
 export async function storeReady(waiter: Waiter): Promise<void> {
   const { lab } = waiter;
-  // The gRPC client takes a quarter of a second to load, but a store that the user provides may serve nothing else.
+  // The gRPC client takes a quarter of a second to load, but a store that the user provides may serve nothing
+  // else.
   using client = describeLab(lab.plan).hasExternalEtcd
     ? await storeClient(lab)
     : new StoreGateway(await gatewayAccess(lab));
@@ -140,8 +145,9 @@ export async function rolesReady(waiter: Waiter): Promise<void> {
  * ready, and the names of such nodes are returned. A node that no controller will give a pod CIDR only has to
  * register.
  *
- * A node in `started` must have reported its status since `sinceMs`, because until then the API shows its old status. With systemd, a node
- * can be running without a kubelet, so every node must also have renewed its Lease since `sinceMs`. So must those in `only`.
+ * A node in `started` must have reported its status since `sinceMs`, because until then the API shows its old
+ * status. With systemd, a node can be running without a kubelet, so every node must also have renewed its
+ * Lease since `sinceMs`. So must those in `only`.
  */
 export async function nodesReady(
   waiter: Waiter,
@@ -162,7 +168,8 @@ export async function nodesReady(
   await until('all nodes to be Ready', waiter, async () => {
     waiter.failing.awaited = membersOf(lab.plan, 'apiserver');
     const all = await listNodes(lab);
-    // With the built-in CNI plugin, keep waiting for nodes that report no plugin. Their runtime may start before it is configured.
+    // With the built-in CNI plugin, keep waiting for nodes that report no plugin. Their runtime may start
+    // before it is configured.
     const nodes = hasBuiltInCni ? all.filter((node) => !lacksPlugin(node)) : all;
     withoutPlugin = nodes.filter(lacksPlugin).map(({ metadata }) => metadata.name);
 
@@ -180,7 +187,8 @@ export async function nodesReady(
     if (isPluginOverdue)
       throw new WaitFailure(`${first?.metadata.name} is not ready: ${message} (check its /etc/cni/net.d)`);
 
-    // Poll less often in a large lab, because listing many nodes takes CPU time away from the nodes that are still starting.
+    // Poll less often in a large lab, because listing many nodes takes CPU time away from the nodes that are
+    // still starting.
     if (expected.length > NODES_MAX) await delay(expected.length);
     const reason = status === 'False' && message ? `: ${message}` : '';
     return `waiting for ${listNames(missing.map(({ name }) => name))}${reason}`;
@@ -189,8 +197,9 @@ export async function nodesReady(
 }
 
 /**
- * Waits until the scheduler and the controller manager have synced their caches. It checks for the scheduler's Lease and the default
- * ServiceAccount. Either check is skipped if the user's flags may prevent that object from being created.
+ * Waits until the scheduler and the controller manager have synced their caches. It checks for the
+ * scheduler's Lease and the default ServiceAccount. Either check is skipped if the user's flags may prevent
+ * that object from being created.
  */
 export async function controllersReady(
   waiter: Waiter,
@@ -230,8 +239,8 @@ export async function controllersReady(
 }
 
 /**
- * Applies the nodes' labels and taints, and describes the changes to existing nodes. It retries, because on a slow
- * machine a request can fail even after the nodes are Ready.
+ * Applies the nodes' labels and taints, and describes the changes to existing nodes. It retries, because on a
+ * slow machine a request can fail even after the nodes are Ready.
  */
 export async function nodesLabelled(waiter: Waiter): Promise<string[]> {
   const changes = new Map<string, string>();
@@ -241,14 +250,20 @@ export async function nodesLabelled(waiter: Waiter): Promise<string[]> {
   );
 }
 
-/** Returns the running nodes that register themselves. Other nodes wait until the user creates their Node object. */
+/**
+ * Returns the running nodes that register themselves. Other nodes wait until the user creates their Node
+ * object.
+ */
 function expectedNodes({ plan, state }: OpenLab): MemberPlan[] {
   return membersOf(plan, 'node').filter(
     ({ name, node }) => !state.down.includes(name) && registersItself(node?.kubeletExtraArgs),
   );
 }
 
-/** Waits until DNS answers a query for the `kubernetes.default` Service on every node, or on the nodes in `only`. */
+/**
+ * Waits until DNS answers a query for the `kubernetes.default` Service on every node, or on the nodes in
+ * `only`.
+ */
 export async function dnsReady(waiter: Waiter, only?: readonly string[]): Promise<void> {
   const { lab } = waiter;
   // A node starts its DNS server once it has a pod CIDR.
@@ -267,7 +282,10 @@ export async function dnsReady(waiter: Waiter, only?: readonly string[]): Promis
   });
 }
 
-/** The tolerance for comparing heartbeat times. They are truncated to seconds, and the members' clock may differ from this machine's. */
+/**
+ * The tolerance for comparing heartbeat times. They are truncated to seconds, and the members' clock may
+ * differ from this machine's.
+ */
 const CLOCK_SLACK_MS = 2000;
 
 function isReady(node: Node, sinceMs: number, assignsCidrs: boolean): boolean {
@@ -280,14 +298,16 @@ function isReady(node: Node, sinceMs: number, assignsCidrs: boolean): boolean {
   );
 }
 
-/** Lists the nodes without retrying. The typed client's backoff would delay noticing that the lab has started. */
+/**
+ * Lists the nodes without retrying. The typed client's backoff would delay noticing that the lab has started.
+ */
 async function listNodes(lab: DriverLab): Promise<readonly Node[]> {
   return (JSON.parse(await readApiText(lab, NODES_PATH)) as { readonly items: readonly Node[] }).items;
 }
 
 /**
- * Returns the names of the nodes whose Leases have been renewed since `sinceMs`. Leases are used because their `renewTime` is exact, unlike
- * the heartbeat time in a Node's status.
+ * Returns the names of the nodes whose Leases have been renewed since `sinceMs`. Leases are used because
+ * their `renewTime` is exact, unlike the heartbeat time in a Node's status.
  */
 async function renewedSince(lab: DriverLab, sinceMs: number): Promise<Set<string>> {
   const { items } = JSON.parse(await readApiText(lab, NODE_LEASES_PATH)) as { readonly items: Lease[] };
@@ -295,7 +315,10 @@ async function renewedSince(lab: DriverLab, sinceMs: number): Promise<Set<string
   return new Set(renewed.map(({ metadata }) => metadata.name));
 }
 
-/** Sets the labels and taints from the lab's configuration on new nodes, and applies its changes to the others. */
+/**
+ * Sets the labels and taints from the lab's configuration on new nodes, and applies its changes to the
+ * others.
+ */
 async function labelNodes(lab: OpenLab, changes: Map<string, string>): Promise<void> {
   const nodes = new Map((await listNodes(lab)).map((node) => [node.metadata.name, node]));
   const applied = new Map(Object.entries(await recordedMarks(lab.folder.images)));

@@ -170,8 +170,8 @@ async function followAll(
   }
 
   /**
-   * Prints the log lines of one run of a container, until the container exits. If the connection breaks, printing resumes after the last
-   * printed line.
+   * Prints the log lines of one run of a container, until the container exits. If the connection breaks,
+   * printing resumes after the last printed line.
    */
   async function follow(run: Run, id: string, query: Record<string, string>): Promise<void> {
     if (followed.has(id)) return;

@@ -32,7 +32,8 @@ export const backup = defineCommand({
     requireCapability(lab.plan, 'canBeBackedUp');
     if (isTaken(file)) throw new UsageError(`${file} already exists`, 'choose another file name');
 
-    // Lock the lab's saves and images, because they are included in the backup and must not change while it is written.
+    // Lock the lab's saves and images, because they are included in the backup and must not change while it
+    // is written.
     await using _turn = await takeTurn(new SaveFolder(lab.folder.images).path);
     await using _images = await takeTurn(lab.folder.images);
 

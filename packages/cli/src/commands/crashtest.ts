@@ -136,8 +136,8 @@ export const crashtest = defineCommand({
     const interrupt = new AbortController();
     for (const name of SIGNALS) process.on(name, () => interrupt.abort(name));
     const { upstream, 'upstream-dir': folder, report: reportFolder } = flags;
-    // Decides whether the lab needs a generated name. Containers and network namespaces are named after their lab, so the name must be
-    // unique on the whole machine, not just in one kubelab home folder.
+    // Decides whether the lab needs a generated name. Containers and network namespaces are named after their
+    // lab, so the name must be unique on the whole machine, not just in one kubelab home folder.
     const needsOwnName =
       flags.name === COMMON.name.default && (subject.options.driver ?? 'hollow') !== 'hollow';
     let hasResult = false;

@@ -16,7 +16,9 @@ import { kubelabHere, tell } from '../terminal.ts';
 
 const POLL_MS = 100;
 const FIRST_SAVE_MS = 120_000;
-/** The minimum time between progress messages. If the demo starts faster than this, no progress is printed. */
+/**
+ * The minimum time between progress messages. If the demo starts faster than this, no progress is printed.
+ */
 const TELL_MS = 5000;
 const WAIT_MS = 300_000;
 
@@ -67,8 +69,8 @@ async function remove(client: KubeClient, waitMs: number): Promise<void> {
 }
 
 /**
- * Fails immediately if the lab is stopped. Otherwise waits until the API server responds, because Docker Compose may have started it only a
- * moment ago.
+ * Fails immediately if the lab is stopped. Otherwise waits until the API server responds, because Docker
+ * Compose may have started it only a moment ago.
  */
 async function awaitApi(client: KubeClient, lab: OpenLab, waitMs: number): Promise<void> {
   const states = await lab.driver.status(lab);
@@ -81,13 +83,16 @@ async function awaitApi(client: KubeClient, lab: OpenLab, waitMs: number): Promi
   }
   await until('the API is not responding', waitMs, () => demoState(client).then(() => undefined));
 
-  // A new Compose lab saves its initial state once its nodes are Ready, and the demo must not be part of that.
+  // A new Compose lab saves its initial state once its nodes are Ready, and the demo must not be part of
+  // that.
   const saves = new SaveFolder(lab.folder.images);
   const untilMs = describeLab(lab.plan).managesMembers ? 0 : performance.now() + FIRST_SAVE_MS;
   while (performance.now() < untilMs && saves.isFirstDue) await delay(POLL_MS);
 }
 
-/** Polls until `check` returns undefined. Until then, `check` returns a description of what is still missing. */
+/**
+ * Polls until `check` returns undefined. Until then, `check` returns a description of what is still missing.
+ */
 async function until(
   failure: string,
   waitMs: number,

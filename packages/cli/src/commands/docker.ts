@@ -31,8 +31,8 @@ export async function withNodeDocker<T>(
 }
 
 /**
- * Runs the Docker client against a containerd node. containerd does not serve the Docker API, so a server on the node translates the
- * requests until the client exits.
+ * Runs the Docker client against a containerd node. containerd does not serve the Docker API, so a server on
+ * the node translates the requests until the client exits.
  */
 async function runOnContainerd<T>(
   lab: OpenLab,
@@ -40,7 +40,8 @@ async function runOnContainerd<T>(
   runAt: (socket: string) => Promise<T>,
 ): Promise<T> {
   const [command = '', ...words] = await lab.driver.kubelabOnNode(lab, node, ['docker-api']);
-  // The server is detached so that Ctrl+C only reaches the client, which may still need the server to clean up.
+  // The server is detached so that Ctrl+C only reaches the client, which may still need the server to clean
+  // up.
   const server = spawn(command, words, { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
   const ignore = () => undefined;
   process.on('SIGINT', ignore);

@@ -41,8 +41,8 @@ export const envtest = defineCommand({
 });
 
 /**
- * Returns a shell script that starts a component. The script uses `exec`, so that envtest's signals reach the component. It calls Node.js
- * by its full path, because Node.js may not be on the test's PATH.
+ * Returns a shell script that starts a component. The script uses `exec`, so that envtest's signals reach the
+ * component. It calls Node.js by its full path, because Node.js may not be on the test's PATH.
  */
 function memberScript(words: readonly string[]): string {
   const { command, args } = kubelabCommand(words);
@@ -66,8 +66,8 @@ async function kubectlScript(): Promise<string> {
 }
 
 /**
- * Writes the scripts to a folder that is named after their hash. A run with other flags or another kubelab version thus uses another
- * folder, and cannot overwrite the scripts of a running test.
+ * Writes the scripts to a folder that is named after their hash. A run with other flags or another kubelab
+ * version thus uses another folder, and cannot overwrite the scripts of a running test.
  */
 async function writeScripts(scripts: Readonly<Record<string, string>>): Promise<string> {
   const hash = createHash('sha256').update(JSON.stringify(scripts)).digest('hex');

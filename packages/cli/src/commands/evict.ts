@@ -73,7 +73,9 @@ export async function findPodFiles(lab: OpenLab, namespace: string, name: string
   );
 }
 
-/** Deletes the pod and waits until it has stopped. etcd needs a moment to notice that there is space again. */
+/**
+ * Deletes the pod and waits until it has stopped. etcd needs a moment to notice that there is space again.
+ */
 async function deletePod(
   lab: OpenLab,
   ref: { namespace: string; name: string },

@@ -51,7 +51,10 @@ const exportObjects = defineCommand({
   },
 });
 
-/** Throws unless the folder is empty or missing, because `kubectl apply` would also apply any files that are already in it. */
+/**
+ * Throws unless the folder is empty or missing, because `kubectl apply` would also apply any files that are
+ * already in it.
+ */
 async function requireEmpty(folder: string): Promise<void> {
   const entries = await readdir(folder).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return [];
@@ -101,8 +104,8 @@ function skippedLines(skipped: readonly FoundObject[]): string[] {
 }
 
 /**
- * Returns the kubectl commands that apply the export. CRDs are applied first, because kubectl can only create custom resources once their
- * CRDs are established.
+ * Returns the kubectl commands that apply the export. CRDs are applied first, because kubectl can only create
+ * custom resources once their CRDs are established.
  */
 function applyLines(folder: string, hasDefinitions: boolean): string[] {
   const all = `  kubectl apply -R -f ${shellQuote(folder)}`;

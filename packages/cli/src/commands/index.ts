@@ -2,7 +2,10 @@ import type { Command, CommandTable } from '../command.ts';
 import { isAvailable } from '../compose-commands.ts';
 import { PUBLIC_COMPONENTS } from '../core/public-components.ts';
 
-/** Builds the command table entries for the commands that a module exports. The module is only loaded when one of them is run. */
+/**
+ * Builds the command table entries for the commands that a module exports. The module is only loaded when one
+ * of them is run.
+ */
 function from<Name extends string>(
   load: () => Promise<NoInfer<Record<Name, Command>>>,
   summaries: Record<Name, string>,
@@ -123,8 +126,8 @@ const GROUPS: Readonly<Record<string, CommandTable>> = {
 export const COMMANDS: CommandTable = Object.fromEntries(Object.values(GROUPS).flatMap(Object.entries));
 
 /**
- * The commands that work while a lab runs another version of kubelab. They restart or stop it, do not open it,
- * or use only its files, its nodes' programs and the Kubernetes API.
+ * The commands that work while a lab runs another version of kubelab. They restart or stop it, do not open
+ * it, or use only its files, its nodes' programs and the Kubernetes API.
  */
 export const FOR_ANY_VERSION: readonly string[] = [
   'up start stop down status logs export-logs export saves labs doctor version completion cache',

@@ -116,7 +116,8 @@ export const join = defineCommand({
       : { address: ownAddress, index: 1, kubeletPort: await freePort() };
     const joined: JoinedLab = {
       ...info,
-      // With the netns driver, use the API server's internal address, because the node cannot reach the host's loopback interface.
+      // With the netns driver, use the API server's internal address, because the node cannot reach the
+      // host's loopback interface.
       server: hasMemberNetwork ? info.internalServer : url,
       ...(link === undefined ? {} : { link: { vni: link.vni, remote: labAddress } }),
     };

@@ -1,4 +1,7 @@
-/** `kubelab kind`: kind's command line, translated to the operations on a lab. Like kind, it exits with 1 after any error. */
+/**
+ * `kubelab kind`: kind's command line, translated to the operations on a lab. Like kind, it exits with 1
+ * after any error.
+ */
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -29,7 +32,8 @@ import { terminalReporter, warn } from '../terminal.ts';
 import { requireOwnVersion } from '../up/other-version.ts';
 
 /**
- * The kind release against which this command's behavior was checked. Some tools that call kind choose their flags based on this version.
+ * The kind release against which this command's behavior was checked. Some tools that call kind choose their
+ * flags based on this version.
  */
 const KIND_VERSION = '0.31.0';
 const ARCHITECTURE = process.arch === 'x64' ? 'amd64' : process.arch;
@@ -133,7 +137,9 @@ export const kind: Command = {
   },
 };
 
-/** Creates a cluster with the `up` operation. Notices about the configuration file are printed even with `-q`. */
+/**
+ * Creates a cluster with the `up` operation. Notices about the configuration file are printed even with `-q`.
+ */
 async function createCluster(flags: KindFlags, report: Reporter): Promise<void> {
   const { takeCreationLock } = await import('@kubelab/lab/folder');
   const { READY_MS } = await import('../cluster/wait-ready.ts');
@@ -146,7 +152,8 @@ async function createCluster(flags: KindFlags, report: Reporter): Promise<void> 
   const file = await configOfText(text, source);
   const { cluster, config } = clusterConfig(file, flags, process.env);
   const folder = new LabFolder(labNameOf(cluster));
-  // Hold the lock during the cleanup after a failure too. Otherwise the cleanup could delete a cluster that another command has created.
+  // Hold the lock during the cleanup after a failure too. Otherwise the cleanup could delete a cluster that
+  // another command has created.
   await using _lock = await takeCreationLock(folder, tell);
   await requireNew(cluster, folder);
   const kubeconfig = kubeconfigTarget(flags.kubeconfig);
@@ -154,7 +161,8 @@ async function createCluster(flags: KindFlags, report: Reporter): Promise<void> 
   tell(`Creating cluster "${cluster}" as kubelab lab "${folder.name}" ...`);
   const options = {
     name: folder.name,
-    // Wait at least `READY_MS`, so that a short --wait does not make cluster creation fail. kind itself only warns when --wait expires.
+    // Wait at least `READY_MS`, so that a short --wait does not make cluster creation fail. kind itself only
+    // warns when --wait expires.
     settings: { wait: Math.ceil(Math.max(flags.wait ?? 0, READY_MS)) },
     config: { ...config, notices: [] },
     notify,
@@ -177,7 +185,10 @@ async function createCluster(flags: KindFlags, report: Reporter): Promise<void> 
   tell(`To see it in the dashboard, run "kubelab open --name ${folder.name}".`);
 }
 
-/** Deletes a cluster. It is not an error if the cluster does not exist; its kubeconfig context is removed in either case. */
+/**
+ * Deletes a cluster. It is not an error if the cluster does not exist; its kubeconfig context is removed in
+ * either case.
+ */
 export async function deleteCluster(
   cluster: string,
   kubeconfig: string | undefined,

@@ -78,8 +78,9 @@ export async function runClient(
   args: readonly string[],
   { kubeconfig = process.env.KUBECONFIG, mayFetch = false } = {},
 ): Promise<number> {
-  // The name of an environment variable that prevents an endless loop if the installed client is a wrapper that calls this command again.
-  // This command sets the variable to the client's path when it runs the client.
+  // The name of an environment variable that prevents an endless loop if the installed client is a wrapper
+  // that calls this command again. This command sets the variable to the client's path when it runs the
+  // client.
   const called = `KUBELAB_${name.toUpperCase()}_CALLED`;
   const installed = await findProgram(name);
   const isUsable = installed !== undefined && installed !== process.env[called];
@@ -87,10 +88,14 @@ export async function runClient(
   return runInstead(path, args, { KUBECONFIG: kubeconfig, [called]: installed });
 }
 
-/** Runs a program in place of this process: it inherits the terminal, receives the signals, and sets the exit code. */
+/**
+ * Runs a program in place of this process: it inherits the terminal, receives the signals, and sets the exit
+ * code.
+ */
 function runInstead(path: string, args: readonly string[], env: NodeJS.ProcessEnv): Promise<number> {
   return new Promise((resolve, reject) => {
-    // The handlers are installed first. Otherwise a signal just after the spawn would kill this process and orphan the child.
+    // The handlers are installed first. Otherwise a signal just after the spawn would kill this process and
+    // orphan the child.
     for (const signal of ['SIGTERM', 'SIGHUP'] as const) process.on(signal, () => child.kill(signal));
     // The terminal sends these signals directly to the child process, so they are not forwarded.
     for (const signal of ['SIGINT', 'SIGQUIT'] as const)

@@ -12,8 +12,8 @@ export const labs = defineCommand({
   },
   async run({ flags }) {
     const names = await labNames();
-    // Add the Compose lab if it can be opened, which needs a responding container engine. Skip it if the home folder has a lab of the same
-    // name.
+    // Add the Compose lab if it can be opened, which needs a responding container engine. Skip it if the home
+    // folder has a lab of the same name.
     if (
       !names.includes(COMPOSE_LAB) &&
       (await openCompose(COMPOSE_LAB).catch(harmless('without an engine, no Compose lab runs')))

@@ -112,7 +112,8 @@ export const learn = defineCommand({
     const place = known && readPlace(known.folder);
     if (place === undefined)
       throw new UsageError('no lesson has been started', 'run "kubelab learn" to list the lessons');
-    // Check for the user's consent again, because a script or an earlier kubelab version may have started the lesson without asking.
+    // Check for the user's consent again, because a script or an earlier kubelab version may have started the
+    // lesson without asking.
     const lessons = hasTerminal() && (word === 'check' || word === 'next') ? ifValid(place.folder) : [];
     return verb({ ...(await resume(options, lessons)), options, skips: flags.skip, rest });
   },
@@ -149,7 +150,9 @@ async function resume(
   return { lab, host };
 }
 
-/** Starts a lesson. If it is already in progress, this shows its current page and keeps the learner's work. */
+/**
+ * Starts a lesson. If it is already in progress, this shows its current page and keeps the learner's work.
+ */
 async function open(folders: readonly string[], options: LessonLabOptions): Promise<number> {
   if (folders.length > 1) return list(folders, options);
   const lesson = readLesson(folders[0] ?? '');
@@ -280,8 +283,8 @@ async function verifyInLab(
 }
 
 /**
- * Returns a list that contains the folder's lesson, or an empty list if the lesson is invalid. An invalid lesson needs no user consent,
- * because it fails before anything runs.
+ * Returns a list that contains the folder's lesson, or an empty list if the lesson is invalid. An invalid
+ * lesson needs no user consent, because it fails before anything runs.
  */
 function ifValid(folder: string): Lesson[] {
   return attempt(() => [readLesson(folder)]) ?? [];

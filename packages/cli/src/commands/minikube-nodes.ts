@@ -27,7 +27,9 @@ sudo() { while [[ $1 == -[isEH] || $1 == --login ]]; do shift; done; env "\${@:-
 export -f sudo
 cd && exec bash "$@"`;
 
-/** `node delete` gives pods one second to exit, as minikube does, and then waits this long for the kubelet. */
+/**
+ * `node delete` gives pods one second to exit, as minikube does, and then waits this long for the kubelet.
+ */
 const DRAIN_MS = 5000;
 
 type Names = 'ssh' | 'cp' | 'mount' | 'logs' | 'docker-env';

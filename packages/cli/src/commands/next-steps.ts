@@ -97,7 +97,9 @@ function ownApplicationRows(plan: LabPlan): [string, string][] {
   return rows;
 }
 
-/** Behind a published port, the registry cannot tell the lab's owner from other users, so it needs a login. */
+/**
+ * Behind a published port, the registry cannot tell the lab's owner from other users, so it needs a login.
+ */
 function registryLogin(plan: LabPlan, images: string): string[] {
   const port = membersOf(plan, 'images')[0]?.published.registry;
   if (port === undefined || !describeLab(plan).publishesPorts) return [];
@@ -108,7 +110,8 @@ function registryLogin(plan: LabPlan, images: string): string[] {
 
 /** Returns instructions for installing a CNI plugin. */
 export function cniNextSteps(plan: LabPlan, waiting: readonly string[], kubectl: string): string[] {
-  // Calico ignores the nodes' pod CIDRs. It reads the pod network from the ConfigMap `kubeadm-config`, if the lab has one.
+  // Calico ignores the nodes' pod CIDRs. It reads the pod network from the ConfigMap `kubeadm-config`, if the
+  // lab has one.
   const pools = plan.clusterCidr
     .split(',')
     .map((cidr) => `CALICO_IPV${cidr.includes(':') ? 6 : 4}POOL_CIDR=${cidr}`);

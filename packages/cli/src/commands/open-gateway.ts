@@ -26,7 +26,10 @@ export function isGatewayOrIngress(word: string): boolean {
   return WORD.test(word);
 }
 
-/** Prints the address of a Gateway or an Ingress. If this machine cannot reach it, it forwards a port until it is interrupted. */
+/**
+ * Prints the address of a Gateway or an Ingress. If this machine cannot reach it, it forwards a port until it
+ * is interrupted.
+ */
 export async function openGateway(lab: OpenLab, request: OpenRequest): Promise<number> {
   const { word, namespace } = request;
   const [, gatewayWord, name = '', wanted] = WORD.exec(word) ?? [];

@@ -30,7 +30,10 @@ export interface OpenRequest {
   onAddress(url: string): void;
 }
 
-/** Prints the addresses of a Service, best first. If none is reachable, it forwards a port until it is interrupted. */
+/**
+ * Prints the addresses of a Service, best first. If none is reachable, it forwards a port until it is
+ * interrupted.
+ */
 export async function openService(lab: DriverLab, request: OpenRequest): Promise<number> {
   const wanted = parseService(request.word, request.namespace);
   using client = await adminClient(lab);
@@ -64,7 +67,8 @@ export async function openService(lab: DriverLab, request: OpenRequest): Promise
   if (!describeLab(lab.plan).hasContainers)
     throw new Error('pods on hollow nodes run no containers, so the Service cannot respond');
   if (port.protocol === 'UDP') throw new Error('only TCP ports can be forwarded');
-  // Check for endpoints now, so that a Service without any fails immediately instead of on the first connection.
+  // Check for endpoints now, so that a Service without any fails immediately instead of on the first
+  // connection.
   await chooseEndpoint(client, service, port);
   await forwardUntilInterrupted(
     request.localPort,
@@ -79,7 +83,9 @@ export async function openService(lab: DriverLab, request: OpenRequest): Promise
   return 0;
 }
 
-/** Prints the address alone. The notice goes to stderr, where the user sees why a command substitution waits. */
+/**
+ * Prints the address alone. The notice goes to stderr, where the user sees why a command substitution waits.
+ */
 export function printBareForward(address: string): void {
   process.stdout.write(`${address}\n`);
   process.stderr.write(`The address is ${FORWARDED}. Use it from another terminal.\n`);
@@ -156,7 +162,10 @@ async function chooseEndpoint(
   return chosen;
 }
 
-/** Returns the addresses that accept a connection. Some may not: for example, the host has no route to Docker Desktop's containers. */
+/**
+ * Returns the addresses that accept a connection. Some may not: for example, the host has no route to Docker
+ * Desktop's containers.
+ */
 async function reachableOf(lab: DriverLab, ways: readonly ServiceAddress[]): Promise<ServiceAddress[]> {
   // Only TCP ports can be probed, so assume that other ports are reachable.
   const answers = await Promise.all(

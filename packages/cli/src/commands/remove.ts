@@ -42,7 +42,10 @@ import { nodeNames } from '../suggestions.ts';
 import { tell, warn } from '../terminal.ts';
 
 const DRAIN_POLL_MS = 250;
-/** Lists the UIDs of the volumes that a removal deletes. After the drain, nothing else may link them to the node. */
+/**
+ * Lists the UIDs of the volumes that a removal deletes. After the drain, nothing else may link them to the
+ * node.
+ */
 const VOLUMES_TO_DELETE = 'kubelab.dev/volumes-to-delete';
 /** Set once a node's files may be deleted. If the removal is interrupted, they may no longer be readable. */
 const VACATED = 'kubelab.dev/vacated';
@@ -73,13 +76,18 @@ interface RemoveOptions {
   readonly force: boolean;
   readonly timeout: number;
   readonly 'delete-data': boolean;
-  /** If true, the drain deletes pods regardless of PodDisruptionBudgets, and its failure is only a warning. */
+  /**
+   * If true, the drain deletes pods regardless of PodDisruptionBudgets, and its failure is only a warning.
+   */
   readonly isLikeMinikube?: boolean;
   /** The advice for a node with data, from a caller that has no `--delete-data` flag. */
   readonly dataHint?: string;
 }
 
-/** Every step can be repeated, and the node leaves the plan last, so the same call completes an interrupted one. */
+/**
+ * Every step can be repeated, and the node leaves the plan last, so the same call completes an interrupted
+ * one.
+ */
 export async function removeNode(labName: string, wanted: string, options: RemoveOptions): Promise<void> {
   // Lock before reading the plan, because another command may be adding or removing nodes too.
   await using _lock = await takeCreationLock(new LabFolder(labName), tell);
@@ -143,8 +151,8 @@ function requireRemovable({ plan }: OpenLab, wanted: string): MemberPlan {
 }
 
 /**
- * Drains the node, unless --force is set. With --delete-data, also deletes the PersistentVolumeClaims whose data exists only on this node,
- * and returns their volumes. If the drain fails, no claims are deleted.
+ * Drains the node, unless --force is set. With --delete-data, also deletes the PersistentVolumeClaims whose
+ * data exists only on this node, and returns their volumes. If the drain fails, no claims are deleted.
  */
 export async function vacate(
   client: KubeClient,
@@ -182,7 +190,10 @@ export async function vacate(
   return lost;
 }
 
-/** Returns the volumes whose data is only on this node. Without --delete-data, throws if the node has any data. */
+/**
+ * Returns the volumes whose data is only on this node. Without --delete-data, throws if the node has any
+ * data.
+ */
 async function checkData(
   client: KubeClient,
   node: string,
@@ -215,7 +226,9 @@ async function checkData(
 
 const uidOf = ({ metadata }: PersistentVolume) => metadata.uid;
 
-/** Removes a node that joined from another folder or machine. Returns false if the cluster has no such node. */
+/**
+ * Removes a node that joined from another folder or machine. Returns false if the cluster has no such node.
+ */
 async function removeJoined(lab: OpenLab, name: string, flags: RemoveOptions): Promise<boolean> {
   using client = await adminClient(lab);
   const nodes = (await client.list(Node)).items;

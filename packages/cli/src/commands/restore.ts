@@ -110,8 +110,8 @@ async function makeLab(
   scratch: string,
   copy: VersionedCopy,
 ): Promise<OpenLab> {
-  // Fail if a lab with this name was created while the backup was unpacked. Do this before the `try`, so that its cleanup cannot remove
-  // that lab.
+  // Fail if a lab with this name was created while the backup was unpacked. Do this before the `try`, so that
+  // its cleanup cannot remove that lab.
   await requireVacant(folder);
   try {
     const plan = await claimPlan(folder, undefined, requestOf(before, folder.name), (allocate) =>

@@ -41,7 +41,8 @@ export const cp = defineCommand({
       throw new UsageError(`file not found: ${source.path}`);
     if (target.member === undefined) requireLastingPath(target.path);
 
-    // As with `cp`, if the target is an existing folder, the source is copied into it. Otherwise the target is the path of the copy.
+    // As with `cp`, if the target is an existing folder, the source is copied into it. Otherwise the target
+    // is the path of the copy.
     const [read, write] = [await commandAt(lab, source, READ), await commandAt(lab, target, WRITE)];
     // Without </dev/null, `docker exec` would consume the user's typing or the rest of a script's input.
     return runHere(['sh', '-c', `${read} </dev/null | ${write}`]);
@@ -51,9 +52,9 @@ export const cp = defineCommand({
 const READ = 'tar -C "$(dirname -- "$1")" -cf - "./$(basename -- "$1")"';
 
 /**
- * A script that unpacks a tar stream to the target path. It unpacks into a temporary folder first, because the file's name in the archive
- * may differ from the target name. Three glob patterns are needed to include hidden files. An existing file is
- * overwritten in place, because it may be a mount point.
+ * A script that unpacks a tar stream to the target path. It unpacks into a temporary folder first, because
+ * the file's name in the archive may differ from the target name. Three glob patterns are needed to include
+ * hidden files. An existing file is overwritten in place, because it may be a mount point.
  */
 const WRITE = `
 target=$1; shift
@@ -69,7 +70,9 @@ interface Place {
   readonly path: string;
 }
 
-/** Parses a path such as `node-1:/tmp`, which is on a member. A local path with a colon is written as `./a:b`. */
+/**
+ * Parses a path such as `node-1:/tmp`, which is on a member. A local path with a colon is written as `./a:b`.
+ */
 function parsePlace(lab: OpenLab, text: string): Place {
   const [, member, path = ''] = /^([a-z][\w-]*):(.+)$/.exec(text) ?? [];
   return member === undefined
@@ -78,8 +81,8 @@ function parsePlace(lab: OpenLab, text: string): Place {
 }
 
 /**
- * Returns the path prefix for a lab member's files. A hollow (simulated) node has no file system of its own, so its data folder is the
- * prefix.
+ * Returns the path prefix for a lab member's files. A hollow (simulated) node has no file system of its own,
+ * so its data folder is the prefix.
  */
 function rootOf(lab: OpenLab, member: string): string {
   return describeLab(lab.plan).hasContainers ? '' : lab.folder.data(member);

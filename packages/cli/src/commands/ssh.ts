@@ -26,11 +26,12 @@ export const ssh = defineNodeCommand({
       throw new Error(
         `${node.name} is ${state}: run "kubelab ${state === 'paused' ? 'resume' : 'start'} ${node.name}${nameFlag(lab.plan)}"`,
       );
-    // Reinstall the node tools from the cache, in case a node's container was replaced. There is no need to report missing tools, because
-    // "kubelab up" has already done so. For an interactive shell, install the tools on all nodes, because the user may connect from this
-    // node to any other.
+    // Reinstall the node tools from the cache, in case a node's container was replaced. There is no need to
+    // report missing tools, because "kubelab up" has already done so. For an interactive shell, install the
+    // tools on all nodes, because the user may connect from this node to any other.
     await installOnNodes(lab, SHELL_TOOLS, { consent: 'no', nodes: rest.length === 0 ? undefined : [node] });
-    // The ssh client runs on the node itself. The host therefore does not need OpenSSH, a route to the node, or a published SSH port.
+    // The ssh client runs on the node itself. The host therefore does not need OpenSSH, a route to the node,
+    // or a published SSH port.
     const client = ['ssh', '-o', 'ConnectionAttempts=10', 'root@localhost', ...rest];
     return runHere(await lab.driver.shellCommand(lab, node, client, { isHere: true }));
   },

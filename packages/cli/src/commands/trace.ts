@@ -61,7 +61,8 @@ export const trace = defineCommand({
     const receiver = flags.otlp === undefined ? undefined : otlpUrl(flags.otlp);
     const lab = await openLab(flags.name);
     requireCapability(lab.plan, 'keepsTraces');
-    // Read the object before the trace, so that the trace includes the write that produced the object's current version.
+    // Read the object before the trace, so that the trace includes the write that produced the object's
+    // current version.
     const subject = await subjectOf(lab, object, await chooseNamespace(lab, flags.namespace));
     const found = await findTrace(lab, subject, flags.revision);
     process.stdout.write(render(found, lab.plan.name));
@@ -85,8 +86,8 @@ async function subjectOf(lab: DriverLab, words: ObjectWords, namespace: string):
 }
 
 /**
- * Finds the trace of the write at `revision`, or by default of the object's last change. If there is no trace, throws an error that
- * explains why.
+ * Finds the trace of the write at `revision`, or by default of the object's last change. If there is no
+ * trace, throws an error that explains why.
  */
 async function findTrace(
   lab: DriverLab,

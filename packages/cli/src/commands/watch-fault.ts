@@ -15,7 +15,9 @@ const STILL_MS = 4000;
 /** The minimum time between two lines about an image pull or the grace period. */
 const PROGRESS_MS = 3000;
 
-/** Causes a fault in a member, and prints the stages that the lab's stopwatch reports, as the dashboard does. */
+/**
+ * Causes a fault in a member, and prints the stages that the lab's stopwatch reports, as the dashboard does.
+ */
 export async function watchFault(
   lab: OpenLab,
   member: MemberPlan,

@@ -146,8 +146,8 @@ export const why = defineCommand({
     };
     const key = [subject.namespace ?? [], subject.name].flat().join('/');
     const isPod = subject.group === '' && subject.kind === 'Pod';
-    // Fetch the scheduler's placement table for the pod. The table is optional, so errors are not fatal. It may still exist after the pod
-    // is deleted.
+    // Fetch the scheduler's placement table for the pod. The table is optional, so errors are not fatal. It
+    // may still exist after the pod is deleted.
     const table = !isPod
       ? undefined
       : await tableOf(lab, client, key).catch((error: unknown) => {
@@ -212,7 +212,10 @@ async function scanLab(
   return { ...found, explanation: problems[0]?.explanation, problems, pending, warnings, notes };
 }
 
-/** Whether a problem is about the pod of a member that is running, such as a standby that `up` has just started. */
+/**
+ * Whether a problem is about the pod of a member that is running, such as a standby that `up` has just
+ * started.
+ */
 async function blamesRunningMember(lab: OpenLab, read: Read, { problems }: Scan): Promise<boolean> {
   for (const { subject } of problems) {
     if (subject.kind !== 'Pod' || subject.namespace !== 'kube-system') continue;
@@ -225,7 +228,9 @@ async function blamesRunningMember(lab: OpenLab, read: Read, { problems }: Scan)
   return false;
 }
 
-/** Resolves the object to diagnose. In addition to kubectl's forms, a pod can be given as `NAMESPACE/NAME`. */
+/**
+ * Resolves the object to diagnose. In addition to kubectl's forms, a pod can be given as `NAMESPACE/NAME`.
+ */
 async function subjectOf(
   read: Read,
   object: ObjectWords,
@@ -250,8 +255,8 @@ async function subjectOf(
 }
 
 /**
- * Explains a node by the state of its systemd units. They give more detail than the API, and show a stopped kubelet
- * sooner.
+ * Explains a node by the state of its systemd units. They give more detail than the API, and show a stopped
+ * kubelet sooner.
  */
 async function whyUnits(
   fromApi: Explanation | undefined,
@@ -261,7 +266,8 @@ async function whyUnits(
   const problem = group === '' && kind === 'Node' ? await examineUnits(lab, name) : undefined;
   if (problem === undefined) return undefined;
   const known = fromApi?.cause === 'node' ? fromApi : undefined;
-  // If the kubelet runs but reports no status, use its log as the explanation. Skip this if the node is disconnected from the network.
+  // If the kubelet runs but reports no status, use its log as the explanation. Skip this if the node is
+  // disconnected from the network.
   const isSilent = known?.changes?.some(({ action }) => action === 'start-member') === true;
   if (!problem.isDown && (!isSilent || (await lab.driver.status(lab)).get(name)?.isCut === true))
     return undefined;

@@ -19,8 +19,8 @@ interface Typed {
 }
 
 /**
- * Returns one line for each completion: the whole word, optionally followed by a tab and a description. `argv` contains the words after
- * `kubelab`; the last word ends at the cursor.
+ * Returns one line for each completion: the whole word, optionally followed by a tab and a description.
+ * `argv` contains the words after `kubelab`; the last word ends at the cursor.
  */
 export async function suggest(commands: CommandTable, argv: readonly string[]): Promise<string[]> {
   const current = argv.at(-1) ?? '';
@@ -110,8 +110,8 @@ async function matches(
   const all: string[] = [];
   for (const each of suggestions)
     if (each !== FILES) all.push(...(typeof each === 'string' ? [each] : await each(lab, words)));
-  // Drop names with control characters, so that a name from a user's file cannot add an output line or send an escape sequence to the
-  // terminal.
+  // Drop names with control characters, so that a name from a user's file cannot add an output line or send
+  // an escape sequence to the terminal.
   const found = [...new Set(all)].filter((word) => word.startsWith(start) && !/\p{Cc}/u.test(word));
   return found.length === 0 && suggestions.includes(FILES)
     ? [FILES_LINE]

@@ -1,4 +1,7 @@
-/** Tells which controllers the user's flags leave on, so that `up` does not wait for the work of the others. Pure. */
+/**
+ * Tells which controllers the user's flags leave on, so that `up` does not wait for the work of the others.
+ * Pure.
+ */
 import { splitList } from '@kubelab/component-base/ip';
 import type { LabPlan } from '@kubelab/lab/plan';
 

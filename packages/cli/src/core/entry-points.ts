@@ -42,7 +42,10 @@ export function ingressEntryPoints({ spec }: DeepReadonly<Ingress>): EntryPoint[
   return (spec.tls ?? []).length > 0 ? both.toReversed() : both;
 }
 
-/** Chooses by name or port number. The default is the first port. Listeners that share the chosen port are merged. */
+/**
+ * Chooses by name or port number. The default is the first port. Listeners that share the chosen port are
+ * merged.
+ */
 export function chooseEntryPoint(
   title: string,
   all: readonly EntryPoint[],

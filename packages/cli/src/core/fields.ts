@@ -1,8 +1,8 @@
 import { nearest, UsageError } from '@kubelab/component-base';
 
 /**
- * Reads an object in a configuration file field by field. It checks the type of each field, and rejects unknown ones. Paths in errors look
- * like `lab.yaml: nodes[1].memory`.
+ * Reads an object in a configuration file field by field. It checks the type of each field, and rejects
+ * unknown ones. Paths in errors look like `lab.yaml: nodes[1].memory`.
  */
 export class Fields {
   readonly #values: Readonly<Record<string, unknown>>;

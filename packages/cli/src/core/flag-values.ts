@@ -5,7 +5,10 @@ export function invalidValue(flag: string, value: string | number, hint: string)
   return new UsageError(`invalid argument "${value}" for "--${flag}" flag`, hint);
 }
 
-/** Returns the flag's value, or undefined if the flag was not given. Throws if the value is not one of `names`. */
+/**
+ * Returns the flag's value, or undefined if the flag was not given. Throws if the value is not one of
+ * `names`.
+ */
 export function oneOf<const T extends string>(
   flag: string,
   text: string,

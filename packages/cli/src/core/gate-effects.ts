@@ -2,7 +2,9 @@
 import { changesNothing, featureGatesFlag, gatesWithoutEffect } from '@kubelab/component-base/feature-gates';
 import type { Tell } from './notices.ts';
 
-/** Matches the gates that only affect performance, Windows, or how the kubelet copes with a rootless engine. */
+/**
+ * Matches the gates that only affect performance, Windows, or how the kubelet copes with a rootless engine.
+ */
 const IRRELEVANT_GATE =
   /^(KubeletInUserNamespace|Win|APIResponseCompression|APIServingWithRoutine|ConcurrentWatch|SchedulerAsync|StorageNamespaceIndex)/;
 

@@ -15,7 +15,10 @@ const OWN: ReadonlySet<string> = new Set(
   ].flat(),
 );
 
-/** Parses `argv` against a component's flag definitions, and returns the usage error, if any. Only names and types are checked. */
+/**
+ * Parses `argv` against a component's flag definitions, and returns the usage error, if any. Only names and
+ * types are checked.
+ */
 export function flagProblem(specs: FlagSpecs, argv: readonly string[]): UsageError | undefined {
   const optional = Object.entries(specs).map(
     ([name, { type, description }]) => [name, { type, description }] as const,
@@ -62,7 +65,10 @@ export function splitKubeletArg(text: string): [name: string, value: string] {
   return [name, value];
 }
 
-/** Combines repeated flags as the kubelet does: a list gets all the values, and any other flag gets the last one. */
+/**
+ * Combines repeated flags as the kubelet does: a list gets all the values, and any other flag gets the last
+ * one.
+ */
 export function mergeKubeletArgs(pairs: readonly (readonly [name: string, value: string])[]): KubeletArgs {
   const args = new Map<string, string>();
   for (const [name, value] of pairs) {
@@ -89,8 +95,8 @@ export function readKubeletArgs(texts: readonly string[]): KubeletArgs {
 }
 
 /**
- * Reports whether the kubelet registers its Node object (`--register-node`). If not, the node is not part of the cluster until the user
- * creates that object.
+ * Reports whether the kubelet registers its Node object (`--register-node`). If not, the node is not part of
+ * the cluster until the user creates that object.
  */
 export function registersItself(args: KubeletArgs = {}): boolean {
   return args['register-node'] !== 'false';

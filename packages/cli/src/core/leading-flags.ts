@@ -1,12 +1,15 @@
-/** Handles flags that come before the command, as in `kubelab -n shop why …`. People type them there because kubectl allows it. Pure. */
+/**
+ * Handles flags that come before the command, as in `kubelab -n shop why …`. People type them there because
+ * kubectl allows it. Pure.
+ */
 import { UsageError } from '@kubelab/component-base';
 
 const VALUE_FOLLOWS = /^(-[no]|--(name|namespace|output))$/;
 const VALUE_ATTACHED = /^(-[no].|--(name|namespace|output)=)/;
 
 /**
- * Returns the index of the command in `argv`. Only the flags for the lab, the namespace and the output may come before it, because all
- * other flags are specific to a command.
+ * Returns the index of the command in `argv`. Only the flags for the lab, the namespace and the output may
+ * come before it, because all other flags are specific to a command.
  */
 export function commandIndex(argv: readonly string[]): number {
   let at = 0;

@@ -36,8 +36,8 @@ export async function* mergeByTime<T extends LogLine>(logs: readonly AsyncIterab
 }
 
 /**
- * Reports whether line `a` is older than line `b`. Container runtimes omit trailing zeros from timestamps, so `…:05Z` has to sort before
- * `…:05.1Z`.
+ * Reports whether line `a` is older than line `b`. Container runtimes omit trailing zeros from timestamps, so
+ * `…:05Z` has to sort before `…:05.1Z`.
  */
 export function isBefore(a: LogLine, b: LogLine): boolean {
   return timeKey(a.time) < timeKey(b.time);
@@ -53,7 +53,9 @@ export function parseLine(line: string): LogLine {
   return space < 0 ? { time: line, text: '' } : { time: line.slice(0, space), text: line.slice(space + 1) };
 }
 
-/** Parses `<time> <stream> <F|P> <text>`, the format of log files on nodes, and joins the parts of long lines. */
+/**
+ * Parses `<time> <stream> <F|P> <text>`, the format of log files on nodes, and joins the parts of long lines.
+ */
 export async function* joinCriLines(
   lines: AsyncIterable<string> | Iterable<string>,
 ): AsyncGenerator<LogLine> {

@@ -1,4 +1,7 @@
-/** Finds in a node's log the processes and static pods that keep failing while the node itself keeps running. Pure. */
+/**
+ * Finds in a node's log the processes and static pods that keep failing while the node itself keeps running.
+ * Pure.
+ */
 import type { LEADERSHIP_LOST } from '@kubelab/client';
 import { attempt } from '@kubelab/component-base';
 import { readableLine } from '@kubelab/lab/plan';
@@ -21,8 +24,9 @@ export interface LogEntry {
 /** A node's process that has exited this many times in a row is not expected to recover. */
 const EXITS_MAX = 4;
 /**
- * How many events with each reason show that a pod will not recover. The second `BackOff` follows the third exit. `Failed` is also the
- * reason of a failed pull, which is normal until the lab's image server has started.
+ * How many events with each reason show that a pod will not recover. The second `BackOff` follows the third
+ * exit. `Failed` is also the reason of a failed pull, which is normal until the lab's image server has
+ * started.
  */
 const EVENTS_MAX: Readonly<Record<string, number>> = {
   BackOff: 2,
@@ -39,7 +43,10 @@ export function entriesSince(lines: readonly string[], sinceMs: number): LogEntr
     .filter(({ ts = '' }) => Date.parse(ts) >= sinceMs);
 }
 
-/** Returns the last line about a process of the node that keeps exiting, such as its kubelet or its container runtime. */
+/**
+ * Returns the last line about a process of the node that keeps exiting, such as its kubelet or its container
+ * runtime.
+ */
 export function repeatedExit(entries: readonly LogEntry[]): LogEntry | undefined {
   return entries.findLast(({ exitsInRow = 0, process }) => process !== undefined && exitsInRow >= EXITS_MAX);
 }
@@ -49,14 +56,18 @@ export function hasLostElection(entries: readonly LogEntry[]): boolean {
   return entries.some(({ reason }) => reason === ('LeadershipLost' satisfies typeof LEADERSHIP_LOST));
 }
 
-/** Explains why a static pod does not run. Returns undefined if it may still start. `file` is the name of its manifest. */
+/**
+ * Explains why a static pod does not run. Returns undefined if it may still start. `file` is the name of its
+ * manifest.
+ */
 export function podFailure(
   entries: readonly LogEntry[],
   pod: string,
   file: string,
 ): { readonly isCrashing: boolean; readonly why: string } | undefined {
   const isInvalid = ({ level, path }: LogEntry) => level === 'error' && path?.endsWith(`/${file}`) === true;
-  // Only events count, and not those of probes, which also fail while a container is starting or has just exited.
+  // Only events count, and not those of probes, which also fail while a container is starting or has just
+  // exited.
   const isEvent = (entry: LogEntry) =>
     entry.pod === pod &&
     entry.podUID !== undefined &&

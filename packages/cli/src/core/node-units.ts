@@ -4,8 +4,8 @@ import type { Explanation } from '@kubelab/inspect/why';
 import { readableLine } from '@kubelab/lab/plan';
 
 /**
- * A script that prints one block for each of the systemd units kubelet and containerd, with an empty line after each block. A block has the
- * unit's state and the last log lines of its current run.
+ * A script that prints one block for each of the systemd units kubelet and containerd, with an empty line
+ * after each block. A block has the unit's state and the last log lines of its current run.
  */
 export const UNITS_SCRIPT = `for unit in kubelet containerd; do
   systemctl show --property=Id,LoadState,ActiveState,SubState,UnitFileState,NRestarts,Job $unit || exit
@@ -21,11 +21,17 @@ export interface UnitProblem extends Explanation {
   readonly restarts: number;
 }
 
-/** Matches the error lines of kubelab's components, of containerd, and of systemd when it cannot run a program. */
+/**
+ * Matches the error lines of kubelab's components, of containerd, and of systemd when it cannot run a
+ * program.
+ */
 const ERROR =
   /^(\w*Error|containerd): |"level":"(warn|error)"|level=fatal|Failed at step|: No such file|bad unit/;
 
-/** Diagnoses a node from `text`, the output of `UNITS_SCRIPT`. If no unit is down, the result points to the kubelet's log. */
+/**
+ * Diagnoses a node from `text`, the output of `UNITS_SCRIPT`. If no unit is down, the result points to the
+ * kubelet's log.
+ */
 export function explainUnits(node: string, text: string): UnitProblem | undefined {
   const [kubelet, runtime] = text
     .trim()

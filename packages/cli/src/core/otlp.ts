@@ -7,7 +7,10 @@ import type { Span, Trace } from '@kubelab/inspect/trace';
 const KIND_INTERNAL = 1;
 const STATUS_ERROR = 2;
 
-/** Derives the trace ID from the object's UID and revision, so that sending a trace again does not create a duplicate. */
+/**
+ * Derives the trace ID from the object's UID and revision, so that sending a trace again does not create a
+ * duplicate.
+ */
 export function traceIdOf({ revision, spans }: Trace): string {
   return hexOf(`${spans[0]?.step?.uid} ${revision}`, 16);
 }

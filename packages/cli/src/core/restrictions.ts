@@ -1,22 +1,24 @@
-/** Decides how to handle machines that lack kernel features. Used by `kubelab up` and `kubelab doctor`. Pure. */
+/**
+ * Decides how to handle machines that lack kernel features. Used by `kubelab up` and `kubelab doctor`. Pure.
+ */
 import { UsageError } from '@kubelab/component-base';
 import type { Engine, Feature, Gap, LabRequest, Obstacle } from '@kubelab/lab/plan';
 
 /**
- * Reports whether the container engine runs as root on this machine's kernel. If so, its containers have the same kernel and privileges as
- * the nodes that the netns driver creates.
+ * Reports whether the container engine runs as root on this machine's kernel. If so, its containers have the
+ * same kernel and privileges as the nodes that the netns driver creates.
  */
 export function sharesKernel(engine: Engine): boolean {
   return engine.state === 'running' && engine.isHere && engine.mode === 'rootful';
 }
 
 /**
- * Returns a reason, if any, to prefer the netns driver even though Docker is running. netns nodes do not depend on Docker's cgroups and
- * firewall rules.
+ * Returns a reason, if any, to prefer the netns driver even though Docker is running. netns nodes do not
+ * depend on Docker's cgroups and firewall rules.
  */
 export function reasonAgainstDocker(gaps: readonly Gap[]): string | undefined {
-  // These missing features do not affect the Docker driver. kubelab's image includes nft, and Docker stores its volumes outside the labs'
-  // folder.
+  // These missing features do not affect the Docker driver. kubelab's image includes nft, and Docker stores
+  // its volumes outside the labs' folder.
   const harmless = ({ feature, why }: Gap) =>
     ['br_netfilter', 'overlay', 'iptables', 'forwarding'].includes(feature) || why === 'nft is not installed';
   return gaps.find((gap) => !harmless(gap))?.why;

@@ -12,8 +12,8 @@ interface Job {
 /**
  * Returns a Prometheus configuration that scrapes every process of the lab. Pure.
  *
- * `tokenFile` holds the token of a service account that may read metrics. `etcdPki` is the folder with the client certificate for scraping
- * etcd, which accepts only certificates from its own CA.
+ * `tokenFile` holds the token of a service account that may read metrics. `etcdPki` is the folder with the
+ * client certificate for scraping etcd, which accepts only certificates from its own CA.
  */
 export function scrapeConfig(plan: LabPlan, tokenFile: string, etcdPki: string): object {
   const at = (kind: MemberPlan['kind'], port: string) =>

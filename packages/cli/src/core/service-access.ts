@@ -7,7 +7,10 @@ type ServicePort = NonNullable<DeepReadonly<Service>['spec']['ports']>[number];
 
 /** An address at which this machine can reach a port of a Service. */
 export interface ServiceAddress {
-  /** A URL such as `http://10.89.0.201`. For protocols that browsers do not support, a host and port such as `10.89.0.201:3306`. */
+  /**
+   * A URL such as `http://10.89.0.201`. For protocols that browsers do not support, a host and port such as
+   * `10.89.0.201:3306`.
+   */
   readonly address: string;
   readonly by: string;
   /** The address to which a test connection is made. */
@@ -25,7 +28,10 @@ export interface LabAccess {
   readonly published?: readonly PublishedPort[] | undefined;
 }
 
-/** Well-known port numbers of protocols other than HTTP. They are only checked for ports that have no `name` or `appProtocol`. */
+/**
+ * Well-known port numbers of protocols other than HTTP. They are only checked for ports that have no `name`
+ * or `appProtocol`.
+ */
 const OTHER_PROTOCOLS = new Set([
   21, 22, 25, 53, 389, 1883, 2379, 3306, 5432, 5672, 6379, 9092, 11_211, 27_017,
 ]);
@@ -66,8 +72,8 @@ export function publishedFor(port: ServicePort, published: readonly PublishedPor
 }
 
 /**
- * Formats an address for display. Default ports are omitted, so `http://host:80` becomes `http://host`. Addresses that are not for browsers
- * have no scheme.
+ * Formats an address for display. Default ports are omitted, so `http://host:80` becomes `http://host`.
+ * Addresses that are not for browsers have no scheme.
  */
 export function addressOf(port: ServicePort, host: string, number: number): string {
   if ((port.protocol ?? 'TCP') !== 'TCP') return `${host}:${number}/${port.protocol?.toLowerCase()}`;
@@ -79,7 +85,9 @@ export function addressOf(port: ServicePort, host: string, number: number): stri
   return isForBrowsers ? `http://${withPort(host, number, 80)}` : `${host}:${number}`;
 }
 
-/** Turns a result of `addressOf` into a URL. A TCP port whose protocol is unknown gets `http`, as in minikube. */
+/**
+ * Turns a result of `addressOf` into a URL. A TCP port whose protocol is unknown gets `http`, as in minikube.
+ */
 export function asUrl(address: string): string {
   const [, place, protocol = 'http'] = /^([^/]+)(?:\/(\w+))?$/.exec(address) ?? [];
   return place === undefined ? address : `${protocol}://${place}`;
@@ -89,7 +97,10 @@ function withPort(host: string, number: number, usual: number): string {
   return number === usual ? host : `${host}:${number}`;
 }
 
-/** Returns the URLs of the Ingress rules for this port. Only hosts that end in `localhost` are included, because they need no DNS setup. */
+/**
+ * Returns the URLs of the Ingress rules for this port. Only hosts that end in `localhost` are included,
+ * because they need no DNS setup.
+ */
 function ingressAddresses(
   service: DeepReadonly<Service>,
   port: ServicePort,

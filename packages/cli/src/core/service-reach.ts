@@ -4,7 +4,9 @@ import { describeLab, type LabPlan, type PublishedPort, publishingOf } from '@ku
 import { addressOf, publishedFor } from './service-access.ts';
 import { nameFlag } from './text.ts';
 
-/** `published` lists the Service's ports on localhost. It is undefined if the publisher is off or not running. */
+/**
+ * `published` lists the Service's ports on localhost. It is undefined if the publisher is off or not running.
+ */
 export function describeReach(
   { metadata, spec }: Service,
   plan: LabPlan,

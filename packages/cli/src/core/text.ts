@@ -1,7 +1,10 @@
 /** Formats parts of messages. Pure. */
 import type { LabPlan } from '@kubelab/lab/plan';
 
-/** Returns the `--name` flag for a suggested command, with a leading space, or an empty string for the default lab. */
+/**
+ * Returns the `--name` flag for a suggested command, with a leading space, or an empty string for the default
+ * lab.
+ */
 export function nameFlag({ name }: Pick<LabPlan, 'name'>): string {
   return name === 'lab' ? '' : ` --name ${name}`;
 }

@@ -1,8 +1,13 @@
-/** Errors from `up`. They carry enough detail for a caller with different flags, such as `kubelab kind`, to write its own hint. */
+/**
+ * Errors from `up`. They carry enough detail for a caller with different flags, such as `kubelab kind`, to
+ * write its own hint.
+ */
 import { UsageError } from '@kubelab/component-base';
 import type { DriverName, Obstacle } from '@kubelab/lab/plan';
 
-/** Thrown if the settings do not work with the chosen driver. `drivers` lists the drivers that support them. */
+/**
+ * Thrown if the settings do not work with the chosen driver. `drivers` lists the drivers that support them.
+ */
 export class WrongDriverError extends UsageError {
   readonly drivers: readonly DriverName[];
 

@@ -1,4 +1,6 @@
-/** Shows the progress of a crash test on stderr: a bar on a terminal, and otherwise one line for each trial. */
+/**
+ * Shows the progress of a crash test on stderr: a bar on a terminal, and otherwise one line for each trial.
+ */
 import { realClock } from '@kubelab/component-base';
 import { durationText, faultText, type TrialResult } from '@kubelab/crashtest';
 import { plainText } from '@kubelab/inspect/plain-text';
@@ -42,8 +44,8 @@ export class Progress implements Disposable {
   }
 
   /**
-   * Formats the trial count and the estimated time left. The estimate uses the median duration, because trials with findings take much
-   * longer.
+   * Formats the trial count and the estimated time left. The estimate uses the median duration, because
+   * trials with findings take much longer.
    */
   #counts(): string {
     const done = this.#durations.length;

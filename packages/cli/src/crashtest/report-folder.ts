@@ -28,8 +28,9 @@ async function newFolder(parent: string, prefix: string): Promise<string> {
 }
 
 /**
- * If `folder` contains an earlier report with findings, moves that report into a subfolder and returns the subfolder. With `isReplay`, only
- * the summary files are moved, because the user is still working through the findings.
+ * If `folder` contains an earlier report with findings, moves that report into a subfolder and returns the
+ * subfolder. With `isReplay`, only the summary files are moved, because the user is still working through the
+ * findings.
  */
 export async function keepEarlierReport(folder: string, isReplay: boolean): Promise<string | undefined> {
   const names = await readdir(folder);
@@ -43,7 +44,10 @@ export async function keepEarlierReport(folder: string, isReplay: boolean): Prom
   return earlier;
 }
 
-/** Writes the files of a finding. The first call for a finding creates its folder, and later calls update the files. */
+/**
+ * Writes the files of a finding. The first call for a finding creates its folder, and later calls update the
+ * files.
+ */
 export async function writeFinding(
   folder: string,
   prefix: 'finding' | 'intermittent',

@@ -1,4 +1,7 @@
-/** Runs a whole crash test: searches for bugs on light labs, and then confirms the findings on upstream Kubernetes. */
+/**
+ * Runs a whole crash test: searches for bugs on light labs, and then confirms the findings on upstream
+ * Kubernetes.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage, must, realClock } from '@kubelab/component-base';
@@ -41,15 +44,18 @@ export interface Crashtest {
   /** The content of the `--accepted` file. */
   readonly accepted: string;
   readonly labName: string;
-  /** Selects the upstream Kubernetes binaries that are used to confirm findings. If undefined, the confirmation step is skipped. */
+  /**
+   * Selects the upstream Kubernetes binaries that are used to confirm findings. If undefined, the
+   * confirmation step is skipped.
+   */
   readonly upstream: UpFlags | undefined;
   readonly budgetMs: number | undefined;
   readonly timeoutMs: number;
   readonly reportFolder: string | undefined;
   readonly signal: AbortSignal;
   /**
-   * Called with the report before the labs are removed. A canceled CI job has only a few seconds to save the report, so it cannot wait for
-   * the cleanup.
+   * Called with the report before the labs are removed. A canceled CI job has only a few seconds to save the
+   * report, so it cannot wait for the cleanup.
    */
   onReport(report: Report): Promise<void>;
 }
@@ -58,7 +64,10 @@ const JOBS_HINT =
   'With --jobs, copies of the operator and the workload run side by side, so they must not share ports or files. ' +
   'Tell them apart with $CRASHTEST_JOB, or use --shard on separate machines.';
 
-/** Runs the crash test. Once the trials have started, an interruption or an error results in a partial report instead of an exception. */
+/**
+ * Runs the crash test. Once the trials have started, an interruption or an error results in a partial report
+ * instead of an exception.
+ */
 export async function runCrashtest(test: Crashtest): Promise<Report> {
   const { subject, fault, shard, jobs, upstream, reportFolder, budgetMs, timeoutMs } = test;
   const { config, driver = 'hollow', settle: settleMs } = subject.options;
@@ -117,7 +126,8 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
       const cluster = lab.cluster({ driver, config, ...own }, !isUpstream, signal, job);
       const output = {
         tell: (line: string) => tell(count === 1 ? line : `Job ${job}: ${line}`),
-        // Only the first job reports warnings, because the others would repeat them with different timestamps.
+        // Only the first job reports warnings, because the others would repeat them with different
+        // timestamps.
         warn: job === 0 ? addWarning : () => undefined,
         record: reportFolder === undefined ? undefined : () => record(job),
       };
@@ -128,8 +138,8 @@ export async function runCrashtest(test: Crashtest): Promise<Report> {
   }
 
   /**
-   * Opens a session for each parallel job. Each job does its own baseline runs (runs without faults), because certificates and UIDs differ
-   * between labs.
+   * Opens a session for each parallel job. Each job does its own baseline runs (runs without faults), because
+   * certificates and UIDs differ between labs.
    */
   async function openSessions(stack: DisposableStack, isUpstream: boolean, count: number) {
     const sessions = createSessions(stack, isUpstream, count);

@@ -52,8 +52,8 @@ export class ScratchLab implements AsyncDisposable {
   }
 
   /**
-   * Returns a Cluster backed by a lab that `up` creates with `settings`. If `canReset` is false, the lab is recreated for each run.
-   * `signal` aborts the lab's startup.
+   * Returns a Cluster backed by a lab that `up` creates with `settings`. If `canReset` is false, the lab is
+   * recreated for each run. `signal` aborts the lab's startup.
    */
   cluster(settings: UpFlags, canReset: boolean, signal: AbortSignal, job = 0): Cluster {
     const name = this.#names[job] ?? '';
@@ -86,8 +86,8 @@ export class ScratchLab implements AsyncDisposable {
 }
 
 /**
- * Wraps the reporter so that `signal` is only checked between startup steps, and never interrupts a step. This ensures that nothing is
- * still being created when the lab is removed.
+ * Wraps the reporter so that `signal` is only checked between startup steps, and never interrupts a step.
+ * This ensures that nothing is still being created when the lab is removed.
  */
 function stoppingAt(signal: AbortSignal, report: Reporter): Reporter {
   return {
@@ -101,7 +101,9 @@ function stoppingAt(signal: AbortSignal, report: Reporter): Reporter {
   };
 }
 
-/** Runs an operation without showing its progress. If it fails, the error includes its warnings and its hint. */
+/**
+ * Runs an operation without showing its progress. If it fails, the error includes its warnings and its hint.
+ */
 async function quietly<T>(what: string, operation: (report: Reporter) => Promise<T>): Promise<T> {
   const lines: string[] = [];
   try {

@@ -56,8 +56,8 @@ export async function demoState(client: KubeClient): Promise<'absent' | 'present
 }
 
 /**
- * Deletes the demo. Returns a description of what is left, or undefined once everything is deleted. Call it repeatedly until it returns
- * undefined.
+ * Deletes the demo. Returns a description of what is left, or undefined once everything is deleted. Call it
+ * repeatedly until it returns undefined.
  */
 export async function removeDemo(client: KubeClient): Promise<string | undefined> {
   const state = await demoState(client);
@@ -65,7 +65,8 @@ export async function removeDemo(client: KubeClient): Promise<string | undefined
   if (state === 'present') await client.delete(Namespace, { name: namespace });
   const [pods, nodes] = await Promise.all([client.list(Pod, { namespace }), client.list(Node)]);
   const alive = new Set(nodes.items.filter(isNodeReady).map(({ metadata }) => metadata.name));
-  // Pods on a dead node would stay in Terminating and block the deletion of the namespace, so they are force-deleted.
+  // Pods on a dead node would stay in Terminating and block the deletion of the namespace, so they are
+  // force-deleted.
   for (const { metadata } of pods.items.filter(({ spec }) => !alive.has(spec.nodeName ?? ''))) {
     await client.delete(Pod, metadata, { gracePeriodSeconds: 0 }).catch(ignoring('NotFound'));
   }

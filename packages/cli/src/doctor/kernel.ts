@@ -7,8 +7,8 @@ import { tryRun } from '@kubelab/lab/processes';
 import { type KernelFacts, MODULES } from './core/facts.ts';
 
 /**
- * A shell script that prints one system fact per line. It runs on this machine or in a container. `$1` is a folder whose disk is checked
- * for free space. The folder does not have to exist yet.
+ * A shell script that prints one system fact per line. It runs on this machine or in a container. `$1` is a
+ * folder whose disk is checked for free space. The folder does not have to exist yet.
  */
 const SCRIPT = `
 if [ -e /sys/fs/cgroup/cgroup.controllers ]; then echo cgroup 2 $(cat /sys/fs/cgroup/cgroup.controllers)
@@ -63,8 +63,8 @@ async function isConfined(): Promise<boolean> {
 }
 
 /**
- * Collects information about the kernel of the engine's virtual machine. Most of it is read from inside a container, so it is only
- * available once kubelab's image exists.
+ * Collects information about the kernel of the engine's virtual machine. Most of it is read from inside a
+ * container, so it is only available once kubelab's image exists.
  */
 export async function engineKernel({ info }: RunningEngine): Promise<KernelFacts> {
   // Without an image, the facts come from the engine's own description below.
@@ -82,7 +82,8 @@ export async function engineKernel({ info }: RunningEngine): Promise<KernelFacts
 }
 
 /**
- * Returns the modules that are neither built in nor installed, or undefined if the kernel's module lists are missing, as in a container.
+ * Returns the modules that are neither built in nor installed, or undefined if the kernel's module lists are
+ * missing, as in a container.
  */
 export async function missingModules(
   folder: string,

@@ -9,7 +9,9 @@ const LOOKUP_MS = 30_000;
 /** The final dot keeps the resolver from trying each search domain. */
 const SCRIPT = `require('dns').lookup('${OUTSIDE_NAME}.', (error) => console.log(error?.code ?? 'found'))`;
 
-/** Looks up an outside name on each running node and on this machine. Asks nothing if no real node is running. */
+/**
+ * Looks up an outside name on each running node and on this machine. Asks nothing if no real node is running.
+ */
 export async function lookUpOutsideName(lab: DriverLab, engine: Engine): Promise<Lookups | undefined> {
   const { hasContainers, needsEngine, usesHostPrograms } = describeLab(lab.plan);
   if (!hasContainers || (needsEngine && engine.state !== 'running')) return undefined;

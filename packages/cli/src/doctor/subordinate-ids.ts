@@ -20,8 +20,8 @@ export async function subordinateIds(): Promise<SubordinateIds> {
 }
 
 /**
- * Reads subordinate ID ranges from both the file and `getsubids`. `getsubids` also reports ranges from a directory service, but is missing
- * on older systems.
+ * Reads subordinate ID ranges from both the file and `getsubids`. `getsubids` also reports ranges from a
+ * directory service, but is missing on older systems.
  */
 async function rangesOf(file: string, command: readonly string[], owners: readonly string[]) {
   const ofFile = readRanges(
@@ -33,7 +33,10 @@ async function rangesOf(file: string, command: readonly string[], owners: readon
   return { ...ofFile, count: Math.max(ofFile.count, sum(counts)) };
 }
 
-/** Counts the IDs that /etc/subuid or /etc/subgid assigns to `owners`, and finds the first ID above all assigned ranges. Pure. */
+/**
+ * Counts the IDs that /etc/subuid or /etc/subgid assigns to `owners`, and finds the first ID above all
+ * assigned ranges. Pure.
+ */
 export function readRanges(text: string, owners: readonly string[]): { count: number; firstFree: number } {
   const ranges = [...text.matchAll(/^([^#:\n]+):(\d+):(\d+)\s*$/gm)].map(([, owner = '', first, count]) => ({
     count: owners.includes(owner) ? Number(count) : 0,

@@ -2,8 +2,8 @@ import { defaultCorefile } from '@kubelab/api/cluster-dns';
 import { isMarked, type Manifest } from './manifest.ts';
 
 /**
- * Decides which objects were created by users. The other objects are runtime state, defaults that every cluster has, and objects that
- * controllers derive from the users' objects. Pure.
+ * Decides which objects were created by users. The other objects are runtime state, defaults that every
+ * cluster has, and objects that controllers derive from the users' objects. Pure.
  */
 
 /** Resources that hold this cluster's runtime state and are not exported, as `resource.group`. */
@@ -39,7 +39,10 @@ const DEFAULTS: ReadonlySet<string> = new Set([
   'GatewayClass kubelab',
 ]);
 
-/** Every cluster has these namespaces, each with a default ServiceAccount. They are only exported if a user has changed them. */
+/**
+ * Every cluster has these namespaces, each with a default ServiceAccount. They are only exported if a user
+ * has changed them.
+ */
 const NAMESPACES = ['default', 'kube-system', 'kube-public', 'kube-node-lease'];
 const ACCOUNT_FIELDS = ['imagePullSecrets', 'automountServiceAccountToken'];
 const LAB_CLASSES: Readonly<Record<string, string>> = {
@@ -68,8 +71,8 @@ export function isUsersResource({ resource, group }: { resource: string; group: 
 const BUILT_IN_GROUPS = /^(v1$|(discovery|networking|gateway\.networking|scheduling|storage)\.k8s\.io\/)/;
 
 /**
- * Returns the object's kind if it is in one of `BUILT_IN_GROUPS`. The group matters, because a custom resource can have the same kind name
- * as a built-in one.
+ * Returns the object's kind if it is in one of `BUILT_IN_GROUPS`. The group matters, because a custom
+ * resource can have the same kind name as a built-in one.
  */
 export function builtInKind({ apiVersion, kind }: Manifest): string | undefined {
   return BUILT_IN_GROUPS.test(apiVersion) ? kind : undefined;

@@ -3,10 +3,12 @@ import { join } from 'node:path';
 import type { Manifest } from './manifest.ts';
 
 /**
- * The export folders, in the order that `kubectl apply -R` reads them: CRDs, cluster-scoped objects, namespaced objects, then `4-last`.
+ * The export folders, in the order that `kubectl apply -R` reads them: CRDs, cluster-scoped objects,
+ * namespaced objects, then `4-last`.
  *
- * `4-last` holds objects that depend on others, such as a pod that needs its ServiceAccount. It also holds objects that could block the
- * creation of others, such as a webhook configuration whose pods are not running yet.
+ * `4-last` holds objects that depend on others, such as a pod that needs its ServiceAccount. It also holds
+ * objects that could block the creation of others, such as a webhook configuration whose pods are not running
+ * yet.
  */
 export const DEFINITIONS = '1-definitions';
 const CLUSTER = '2-cluster';
@@ -24,7 +26,10 @@ export function fileOf({ apiVersion, kind, metadata }: Manifest, resource: strin
   return join(step, metadata.namespace ?? '', folder, `${shortName(metadata.name)}.yaml`);
 }
 
-/** Maps each file path to its object. If a path is already taken (ignoring case, as macOS does), a number is added to it. */
+/**
+ * Maps each file path to its object. If a path is already taken (ignoring case, as macOS does), a number is
+ * added to it.
+ */
 export function filesOf(found: readonly { object: Manifest; resource: string }[]): Map<string, Manifest> {
   const files = new Map<string, Manifest>();
   const taken = new Set<string>();

@@ -6,7 +6,10 @@ const AMBIGUOUS = /^[\d.+\-=<~]/;
 
 const MERGE = 'tag:yaml.org,2002:merge';
 
-/** Formats an object as YAML 1.1, which kubectl reads. In that version an unquoted `yes` or `12:30` is not a string. Pure. */
+/**
+ * Formats an object as YAML 1.1, which kubectl reads. In that version an unquoted `yes` or `12:30` is not a
+ * string. Pure.
+ */
 export function manifestText(object: Manifest): string {
   const document = new Document(object, {
     version: '1.1',

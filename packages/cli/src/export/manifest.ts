@@ -15,11 +15,17 @@ type ManagedFields = NonNullable<Manifest['metadata']['managedFields']>;
 export interface LabDefaults {
   /** The default storage class, which is used for claims that do not specify one. */
   readonly storageClass?: string | undefined;
-  /** The lab's default `tolerationSeconds` values, which determine how long pods stay on a node that is not ready. */
+  /**
+   * The lab's default `tolerationSeconds` values, which determine how long pods stay on a node that is not
+   * ready.
+   */
   readonly tolerationSeconds: readonly number[];
 }
 
-/** Annotations in which controllers store their state. They are not exported, because the target cluster's controllers set them again. */
+/**
+ * Annotations in which controllers store their state. They are not exported, because the target cluster's
+ * controllers set them again.
+ */
 const CONTROLLER_ANNOTATIONS = [
   'kubectl.kubernetes.io/last-applied-configuration',
   'deployment.kubernetes.io/revision',
@@ -47,7 +53,10 @@ const JOB_LABELS = [
 ];
 const NODE_FAILURE_TAINTS = ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable'];
 
-/** Returns the object without the fields that this cluster added, so that it can be created in another cluster. Pure. */
+/**
+ * Returns the object without the fields that this cluster added, so that it can be created in another
+ * cluster. Pure.
+ */
 export function portable(object: Manifest, defaults: LabDefaults): Manifest {
   const { status: _, metadata, spec, ...rest } = object;
   const cleanSpec = spec === undefined ? undefined : specOf({ ...object, spec }, defaults);
@@ -105,7 +114,10 @@ function specOf(object: Manifest & { readonly spec: Fields }, defaults: LabDefau
   }
 }
 
-/** Returns the Service spec to export. Node ports are only kept if a user chose them, meaning that a field manager owns them. */
+/**
+ * Returns the Service spec to export. Node ports are only kept if a user chose them, meaning that a field
+ * manager owns them.
+ */
 function serviceSpec(spec: Fields, managedFields: ManagedFields = []): Fields {
   const ports = listOf(spec.ports).map((port) =>
     isNodePortOwned(port, managedFields) ? port : omit(port, ['nodePort']),
@@ -122,7 +134,10 @@ function isNodePortOwned({ port, protocol = 'TCP' }: Fields, managedFields: Mana
   return managedFields.some(({ fieldsV1 }) => path.reduce<unknown>(child, fieldsV1) !== undefined);
 }
 
-/** Removes nodeName and the fields that admission plugins add, because the API server rejects some of these fields in a new pod. */
+/**
+ * Removes nodeName and the fields that admission plugins add, because the API server rejects some of these
+ * fields in a new pod.
+ */
 function podSpec(spec: Fields, { tolerationSeconds }: LabDefaults): Fields {
   const isToken = ({ name }: Fields) => String(name).startsWith('kube-api-access-');
   const withoutToken = (containers: unknown) =>

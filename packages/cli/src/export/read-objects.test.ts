@@ -4,8 +4,8 @@ import { filesOf } from './export-layout.ts';
 import { readUsersObjects } from './read-objects.ts';
 
 /**
- * Calls `readUsersObjects` against a fake server that serves the given lists. Keys are `group/version/resource/Kind`, with preferred
- * versions first.
+ * Calls `readUsersObjects` against a fake server that serves the given lists. Keys are
+ * `group/version/resource/Kind`, with preferred versions first.
  */
 function readFrom(lists: Record<string, object[] | Error>) {
   const served = Object.entries(lists).map(([key, items]) => {

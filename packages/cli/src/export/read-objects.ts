@@ -48,7 +48,10 @@ export async function readUsersObjects(client: Reader) {
   };
 }
 
-/** If a conversion webhook is down, the objects can often still be read in the version in which they are stored. */
+/**
+ * If a conversion webhook is down, the objects can often still be read in the version in which they are
+ * stored.
+ */
 async function listInAnyVersion(client: Reader, versions: readonly ServedType[]): Promise<FoundObject[]> {
   const problems: string[] = [];
   for (const type of versions) {
@@ -62,8 +65,8 @@ async function listInAnyVersion(client: Reader, versions: readonly ServedType[])
 }
 
 /**
- * Returns a message for each established CRD that has no served version. Such a CRD may still have objects in etcd, but they cannot be read
- * through the API.
+ * Returns a message for each established CRD that has no served version. Such a CRD may still have objects in
+ * etcd, but they cannot be read through the API.
  */
 function unreadDefinitions(objects: readonly Manifest[], read: ReadonlySet<string>): string[] {
   return objects

@@ -1,4 +1,7 @@
-/** Publishes kubeadm's `cluster-info` ConfigMap. It uses the JSON client, because loading the typed one would slow down every new lab. */
+/**
+ * Publishes kubeadm's `cluster-info` ConfigMap. It uses the JSON client, because loading the typed one would
+ * slow down every new lab.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage } from '@kubelab/component-base';
@@ -21,7 +24,10 @@ export async function ensureClusterInfo(lab: DriverLab): Promise<void> {
   if (items.length === 0) await writeClusterInfo(lab, apiAddress(lab.plan));
 }
 
-/** Publishes the cluster's CA certificate and the API server's `host:port`. The bootstrap signer's signatures are preserved. */
+/**
+ * Publishes the cluster's CA certificate and the API server's `host:port`. The bootstrap signer's signatures
+ * are preserved.
+ */
 export async function writeClusterInfo(lab: DriverLab, server: string): Promise<void> {
   const data = { kubeconfig: clusterKubeconfig(server, await readFile(join(lab.folder.path, 'pki/ca.crt'))) };
   const create = (collection: string, name: string, fields: object, ifExists?: () => Promise<void>) =>
@@ -33,7 +39,8 @@ export async function writeClusterInfo(lab: DriverLab, server: string): Promise<
     );
   await Promise.all([
     create(CONFIG_MAPS, NAME, { data }, () => patchObject(lab, `${CONFIG_MAPS}/${NAME}`, { data })),
-    // A new node has no certificate yet, so allow anonymous users to read `cluster-info`, which is signed with the bootstrap token.
+    // A new node has no certificate yet, so allow anonymous users to read `cluster-info`, which is signed
+    // with the bootstrap token.
     create(`${IN_RBAC}/roles`, ROLE, {
       rules: [{ apiGroups: [''], resources: ['configmaps'], resourceNames: [NAME], verbs: ['get'] }],
     }),

@@ -16,8 +16,9 @@ export interface Discovered {
 }
 
 /**
- * Fetches the cluster's CA over an untrusted connection, and verifies it. The `cluster-info` ConfigMap must be signed with the token's
- * secret, and the CA must match `caHash`, if given. Nothing secret is sent before these checks.
+ * Fetches the cluster's CA over an untrusted connection, and verifies it. The `cluster-info` ConfigMap must
+ * be signed with the token's secret, and the CA must match `caHash`, if given. Nothing secret is sent before
+ * these checks.
  */
 export async function discover(
   server: string,
@@ -43,7 +44,8 @@ export async function discover(
 
 function ask(server: string): Promise<{ readonly text: string } & Omit<Discovered, 'ca'>> {
   return new Promise((resolve, reject) => {
-    // Skip TLS verification for this request. The server's certificate is verified afterwards against the CA in the signed `cluster-info`.
+    // Skip TLS verification for this request. The server's certificate is verified afterwards against the CA
+    // in the signed `cluster-info`.
     const options = { rejectUnauthorized: false, timeout: ANSWER_MS };
     const outgoing = request(`https://${server}${INFO}`, options, (response) => {
       const plain = (ip = '127.0.0.1') => ip.replace(/^::ffff:/, '');

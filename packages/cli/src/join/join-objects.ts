@@ -39,8 +39,8 @@ function onConfig(name: string, verbs: string[]) {
 }
 
 /**
- * Creates or updates the objects that a node needs in order to join: kubeadm's `cluster-info`, a ConfigMap that describes the lab, and the
- * RBAC roles for reading both.
+ * Creates or updates the objects that a node needs in order to join: kubeadm's `cluster-info`, a ConfigMap
+ * that describes the lab, and the RBAC roles for reading both.
  */
 export async function writeJoinObjects(client: KubeClient, lab: DriverLab): Promise<void> {
   const { plan } = lab;
@@ -55,8 +55,8 @@ export async function writeJoinObjects(client: KubeClient, lab: DriverLab): Prom
     { apiGroups: [''], resources: ['serviceaccounts/token'], resourceNames: accounts, verbs: ['create'] },
   ];
   await grant(client, inSystem('kubelab:join'), [group(JOIN_GROUP)], joinRules);
-  // Each node on another machine writes its own tunnel endpoint to this ConfigMap. The supervisor then creates the lab's side of the
-  // tunnel.
+  // Each node on another machine writes its own tunnel endpoint to this ConfigMap. The supervisor then
+  // creates the lab's side of the tunnel.
   await ensure(client, ConfigMap, { metadata: inSystem(JOIN_LINKS), data: {} });
   const linkRules = [onConfig(JOIN_LINKS, ['get', 'list', 'watch', 'update'])];
   await grant(client, inSystem('kubelab:links'), [group(JOIN_GROUP), user('kubelab:members')], linkRules);

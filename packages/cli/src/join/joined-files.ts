@@ -19,8 +19,8 @@ export interface JoinedFiles {
 }
 
 /**
- * Writes the initial credentials for the processes of a joined node. The kubelet gets a bootstrap token, which it uses to request its first
- * certificate.
+ * Writes the initial credentials for the processes of a joined node. The kubelet gets a bootstrap token,
+ * which it uses to request its first certificate.
  */
 export async function writeJoinedFiles(client: KubeClient, files: JoinedFiles): Promise<void> {
   const { config, server, ca, token } = files;
@@ -42,8 +42,8 @@ export async function writeJoinedFiles(client: KubeClient, files: JoinedFiles): 
     );
     await write(`${component}.conf`, tokenKubeconfig(server, ca, status.token));
   }
-  // Create the default TLS certificate, which is used for Ingresses that specify none. It is signed by a new CA, because clients are not
-  // expected to trust it.
+  // Create the default TLS certificate, which is used for Ingresses that specify none. It is signed by a new
+  // CA, because clients are not expected to trust it.
   const { createAuthority, issueCertificate } = await import('@kubelab/pki');
   const authority = await createAuthority('kubelab-ingress-ca', Date.now());
   const names = { commonName: 'kubelab-ingress', dnsNames: ['localhost', '*.kubelab.localhost'] };
@@ -53,6 +53,7 @@ export async function writeJoinedFiles(client: KubeClient, files: JoinedFiles): 
 }
 
 function tokenKubeconfig(server: string, ca: string, token: string): string {
-  // Set tlsServerName, so that the API server's certificate is verified against the same name whichever address the node uses.
+  // Set tlsServerName, so that the API server's certificate is verified against the same name whichever
+  // address the node uses.
   return kubeconfigText({ cluster: 'lab', server, user: 'node', ca, token, tlsServerName: 'kubernetes' });
 }

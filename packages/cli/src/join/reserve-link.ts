@@ -15,7 +15,10 @@ export interface LinkRequest {
   readonly taken: readonly string[];
 }
 
-/** Allocates an address in the lab's network for a node on another machine, and requests a network link to that node. */
+/**
+ * Allocates an address in the lab's network for a node on another machine, and requests a network link to
+ * that node.
+ */
 export async function reserveLink(
   client: KubeClient,
   { node, machine, memberCidr, taken }: LinkRequest,

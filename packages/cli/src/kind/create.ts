@@ -1,4 +1,7 @@
-/** The parts of `kind create cluster` that differ from `up`: where the configuration comes from, and the errors. */
+/**
+ * The parts of `kind create cluster` that differ from `up`: where the configuration comes from, and the
+ * errors.
+ */
 import { readAtMost, UsageError } from '@kubelab/component-base';
 import { decodeText, readText } from '@kubelab/component-base/text';
 import type { LabFolder } from '@kubelab/lab';
@@ -7,7 +10,10 @@ import { yamlValue } from '../yaml-file.ts';
 import { findCluster } from './clusters.ts';
 import { DEFAULT_CONFIG, DRIVER_VARIABLE, requireKindFormat } from './core/cluster-config.ts';
 
-/** Reads the file that `--config` names, and checks that it is in kind's format. `source` names the file in messages. */
+/**
+ * Reads the file that `--config` names, and checks that it is in kind's format. `source` names the file in
+ * messages.
+ */
 export async function readKindFile(path: string | undefined, bytesMax: number) {
   const source = path === '-' ? 'stdin' : path || 'the default configuration';
   const text = await configText(path, bytesMax);
@@ -15,7 +21,10 @@ export async function readKindFile(path: string | undefined, bytesMax: number) {
   return { text, source };
 }
 
-/** Rewrites the hints of driver errors to mention the environment variable, because kind has no `--driver` flag. */
+/**
+ * Rewrites the hints of driver errors to mention the environment variable, because kind has no `--driver`
+ * flag.
+ */
 export function withKindHint(error: unknown): unknown {
   if (error instanceof WrongDriverError)
     return new UsageError(

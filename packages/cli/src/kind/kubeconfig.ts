@@ -21,8 +21,8 @@ export function kubeconfigTarget(explicit: string | undefined): string {
   const paths = kubeconfigPaths(explicit);
   const path =
     paths.find((each) => statSync(each, { throwIfNoEntry: false })?.isFile()) ?? paths.at(-1) ?? '';
-  // Fail if the target is a lab's own kubeconfig. Writing to another file instead would leave the caller's kubectl pointing at the wrong
-  // cluster.
+  // Fail if the target is a lab's own kubeconfig. Writing to another file instead would leave the caller's
+  // kubectl pointing at the wrong cluster.
   if (isOfLab(path))
     throw new UsageError(
       `${path} is the kubeconfig of a lab, so no context can be added to it`,
@@ -41,7 +41,10 @@ export async function addKindContext(lab: DriverLab, path: string, isInternal: b
   await changeKubeconfig(path, await adding(lab, isInternal, path));
 }
 
-/** Removes the cluster's entries from all files. Entries that the real kind wrote under the same name are kept. */
+/**
+ * Removes the cluster's entries from all files. Entries that the real kind wrote under the same name are
+ * kept.
+ */
 export async function removeKindContext(
   cluster: string,
   folder: LabFolder,
@@ -59,8 +62,9 @@ export async function removeKindContext(
 }
 
 /**
- * Returns the server address for an internal kubeconfig. Normally this is the load balancer, which is reachable only on the lab's own
- * network. If the lab has joined the Docker network `kind`, it is the container name of an API server instead.
+ * Returns the server address for an internal kubeconfig. Normally this is the load balancer, which is
+ * reachable only on the lab's own network. If the lab has joined the Docker network `kind`, it is the
+ * container name of an API server instead.
  */
 async function internalServer(plan: DriverLab['plan']): Promise<object> {
   const [member] = membersOf(plan, plan.isOnKindNetwork === true ? 'apiserver' : 'lb');
@@ -76,8 +80,8 @@ async function internalServer(plan: DriverLab['plan']): Promise<object> {
 /** Returns a function that adds the cluster to the text of a kubeconfig. */
 async function adding({ folder, plan }: DriverLab, isInternal: boolean, file: string) {
   const own = await ownEntries({ folder, plan });
-  // As with kind, the user is kubeadm's administrator, who does not bypass authorization. A cluster from an earlier version of kubelab
-  // gets that certificate when it is next started.
+  // As with kind, the user is kubeadm's administrator, who does not bypass authorization. A cluster from an
+  // earlier version of kubelab gets that certificate when it is next started.
   const admin = join(folder.path, 'pki/admin.conf');
   const adminText = await readFile(admin, 'utf8').catch(ifMissing);
   const { users } = adminText === undefined ? own : (JSON.parse(adminText) as Kubeconfig);
@@ -87,7 +91,8 @@ async function adding({ folder, plan }: DriverLab, isInternal: boolean, file: st
     extensions: [markOf(folder)],
   };
   const name = contextOf(plan.kindCluster ?? '');
-  // Do not restore the previous context on "kind delete cluster", so that a script's next kubectl call cannot reach another cluster.
+  // Do not restore the previous context on "kind delete cluster", so that a script's next kubectl call cannot
+  // reach another cluster.
   return (text: string) =>
     addContext(text, file, { ...own, ...(users && { users }), clusters: [{ cluster }] }, name, {
       restoresPrevious: false,

@@ -1,7 +1,8 @@
 import { describeDriver, type DriverName, type LabConfig } from '@kubelab/lab/plan';
 
 /**
- * Decides whether a new lab joins the Docker network `kind`. If it does not, warns about the settings that seem to depend on that network.
+ * Decides whether a new lab joins the Docker network `kind`. If it does not, warns about the settings that
+ * seem to depend on that network.
  */
 export async function chooseKindNetwork(
   { nodes = [], containerUrls = [] }: LabConfig,

@@ -5,8 +5,9 @@ import type { Kubeconfig } from './kubeconfig-text.ts';
 import { kubeconfigPaths, ownEntries, savedText } from './merge-kubeconfig.ts';
 
 /**
- * Returns the namespace that kubectl uses for the lab. If the user's current context points to the lab (as after `up --merge-kubeconfig`),
- * that context's namespace is used. Otherwise the namespace comes from the lab's own kubeconfig.
+ * Returns the namespace that kubectl uses for the lab. If the user's current context points to the lab (as
+ * after `up --merge-kubeconfig`), that context's namespace is used. Otherwise the namespace comes from the
+ * lab's own kubeconfig.
  */
 export async function contextNamespace(
   lab: DriverLab,
@@ -25,8 +26,9 @@ export async function isInKubeconfig(lab: DriverLab): Promise<boolean> {
 }
 
 /**
- * Returns the flags with which kubectl reaches the lab through the user's kubeconfig, or undefined if that lacks
- * the lab. The current context applies unless it is for another cluster, whose credentials would not work.
+ * Returns the flags with which kubectl reaches the lab through the user's kubeconfig, or undefined if that
+ * lacks the lab. The current context applies unless it is for another cluster, whose credentials would not
+ * work.
  */
 export async function labSelection(lab: DriverLab): Promise<string[] | undefined> {
   const { current, contexts, labClusters } = await readContexts(lab, kubeconfigPaths(undefined));

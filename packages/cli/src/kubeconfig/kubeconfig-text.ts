@@ -1,4 +1,7 @@
-/** Edits the text of a user's kubeconfig. Other entries keep their quotes and comments, and JSON stays JSON. Pure. */
+/**
+ * Edits the text of a user's kubeconfig. Other entries keep their quotes and comments, and JSON stays JSON.
+ * Pure.
+ */
 import { UsageError } from '@kubelab/component-base';
 import { issuedBy, withRenewedCredentials } from '@kubelab/pki/kubeconfig';
 import { type Document, isMap, isScalar, isSeq, type Pair, type YAMLMap, YAMLSeq } from 'yaml';
@@ -10,8 +13,8 @@ const CURRENT = 'current-context';
 const CA = 'certificate-authority-data';
 const CERTIFICATE = 'client-certificate-data';
 /**
- * The name of a kubeconfig extension that is stored in a lab's context. The extension records which context was current before the switch
- * to the lab. kubectl preserves extensions.
+ * The name of a kubeconfig extension that is stored in a lab's context. The extension records which context
+ * was current before the switch to the lab. kubectl preserves extensions.
  */
 const PREVIOUS = 'kubelab.dev/previous-context';
 
@@ -42,8 +45,8 @@ export interface ContextOptions {
 }
 
 /**
- * Adds the cluster and the user of the lab's kubeconfig (`own`) under these names, with a context, and makes that
- * current. Entries that exist keep the user's settings, such as the namespace or other credentials.
+ * Adds the cluster and the user of the lab's kubeconfig (`own`) under these names, with a context, and makes
+ * that current. Entries that exist keep the user's settings, such as the namespace or other credentials.
  */
 export function addContext(
   text: string,
@@ -65,8 +68,8 @@ export function addContext(
 }
 
 /**
- * Returns undefined if the current context has a cluster and a user. Otherwise returns the text with the entries
- * of the lab's kubeconfig (`own`) added, and with their context as the current one.
+ * Returns undefined if the current context has a cluster and a user. Otherwise returns the text with the
+ * entries of the lab's kubeconfig (`own`) added, and with their context as the current one.
  */
 export function withUsableContext(text: string, file: string, own: Kubeconfig): string | undefined {
   const config = new KubeconfigText(text, file);
@@ -86,8 +89,8 @@ export function withUsableContext(text: string, file: string, own: Kubeconfig): 
 }
 
 /**
- * Removes the entries with these names, and restores the previous current context. Returns the new text, or undefined if there are no such
- * entries.
+ * Removes the entries with these names, and restores the previous current context. Returns the new text, or
+ * undefined if there are no such entries.
  */
 export function removeContext(text: string, file: string, names: Names): string | undefined {
   // A file that does not mention the lab is not parsed, so it may even be invalid.
@@ -101,7 +104,10 @@ export function clusterIn(text: string, file: string, name: string): Entry['clus
   return new KubeconfigText(text, file).entry('clusters', name)?.cluster;
 }
 
-/** Reports whether one of the names belongs to a cluster, or to a user or context that is not for the lab (`own`). */
+/**
+ * Reports whether one of the names belongs to a cluster, or to a user or context that is not for the lab
+ * (`own`).
+ */
 export function isNameTaken(text: string, file: string, own: Kubeconfig, given: Names): boolean {
   const [config, names] = [new KubeconfigText(text, file), entryNames(given)];
   const [cluster, user, context] = LISTS.map((list) => config.entry(list, names[kindOf(list)]));
@@ -158,7 +164,8 @@ class KubeconfigText {
     const hasOwnTrust = cluster['certificate-authority'] || cluster['insecure-skip-tls-verify'] === 'true';
     this.#merge('clusters', names.cluster, hasOwnTrust ? fields : { ...fields, [CA]: ca });
 
-    // A certificate from another CA cannot work. It is usually left over from an earlier lab of the same name.
+    // A certificate from another CA cannot work. It is usually left over from an earlier lab of the same
+    // name.
     const entry = this.entry('users', names.user) ?? {};
     const isKept = entry.user?.[CERTIFICATE]
       ? hasLabCertificate(entry, own) && entry.user['client-key-data'] !== undefined

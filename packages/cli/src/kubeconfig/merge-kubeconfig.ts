@@ -18,8 +18,8 @@ import type { ContextOptions, EntryNames, Kubeconfig } from './kubeconfig-text.t
 const LOCK_TRIES = 40;
 const LOCK_POLL_MS = 50;
 /**
- * Matches the names that kubelab adds to a kubeconfig. These are the names of a lab's entries and the name of the extension that marks a
- * kind cluster.
+ * Matches the names that kubelab adds to a kubeconfig. These are the names of a lab's entries and the name of
+ * the extension that marks a kind cluster.
  */
 const OWN_ENTRY = /name"?: *"?kubelab[-.]/;
 
@@ -40,7 +40,9 @@ export async function mergeIntoKubeconfig(lab: DriverLab, options?: ContextOptio
   return names.context;
 }
 
-/** Entries that were merged earlier keep their names. New entries get the first of `wantedNames` that is free. */
+/**
+ * Entries that were merged earlier keep their names. New entries get the first of `wantedNames` that is free.
+ */
 async function chooseNames(plan: LabPlan, own: Kubeconfig, path: string): Promise<EntryNames> {
   const { isNameTaken } = await import('./kubeconfig-text.ts');
   const [merged] = await ownNames(plan, await savedText(path), path);
@@ -70,7 +72,9 @@ export async function ownEntries(lab: DriverLab): Promise<Kubeconfig> {
   return JSON.parse(await adminKubeconfig(lab)) as Kubeconfig;
 }
 
-/** Repairs the lab's own kubeconfig, and copies the lab's current certificates and keys into the user's files. */
+/**
+ * Repairs the lab's own kubeconfig, and copies the lab's current certificates and keys into the user's files.
+ */
 export async function refreshKubeconfig(lab: DriverLab, warn: (line: string) => void): Promise<void> {
   if (!describeLab(lab.plan).hasControlPlane) return;
   await repairLabKubeconfig(lab, warn);
@@ -86,8 +90,8 @@ export async function refreshKubeconfig(lab: DriverLab, warn: (line: string) => 
 }
 
 /**
- * Makes the lab's own kubeconfig usable if it is missing, is damaged or has no working context, and returns its
- * path. Every other change that the user has made is kept.
+ * Makes the lab's own kubeconfig usable if it is missing, is damaged or has no working context, and returns
+ * its path. Every other change that the user has made is kept.
  */
 export async function repairLabKubeconfig(lab: DriverLab, warn: (line: string) => void): Promise<string> {
   const [path, fresh] = [lab.folder.kubeconfig, await adminKubeconfig(lab)];
@@ -121,7 +125,10 @@ export async function removeFromKubeconfig(plan: LabPlan): Promise<void> {
   }
 }
 
-/** Returns the names that the lab has in this kubeconfig. A name such as `minikube` counts only with the lab's mark. */
+/**
+ * Returns the names that the lab has in this kubeconfig. A name such as `minikube` counts only with the lab's
+ * mark.
+ */
 async function ownNames(plan: LabPlan, text: string, path: string): Promise<EntryNames[]> {
   const usual = text.includes(contextName(plan)) ? [allNamed(contextName(plan))] : [];
   if (plan.context === undefined || !text.includes(markOf(plan).name)) return usual;
@@ -137,8 +144,8 @@ function markOf(plan: LabPlan) {
 }
 
 /**
- * Reads a kubeconfig file. Returns an empty string if it is missing, or if it is a device or pipe, which stores no contexts and could
- * block when read.
+ * Reads a kubeconfig file. Returns an empty string if it is missing, or if it is a device or pipe, which
+ * stores no contexts and could block when read.
  */
 export async function savedText(path: string): Promise<string> {
   const found = await stat(path).catch(expecting('ENOENT', 'ENOTDIR'));
@@ -150,8 +157,8 @@ function contextName(plan: LabPlan): string {
 }
 
 /**
- * Returns the path of the user's kubeconfig: the first file in `$KUBECONFIG`, or else `~/.kube/config`. If that first file is a lab's own
- * kubeconfig, as after `kubelab env`, it is ignored.
+ * Returns the path of the user's kubeconfig: the first file in `$KUBECONFIG`, or else `~/.kube/config`. If
+ * that first file is a lab's own kubeconfig, as after `kubelab env`, it is ignored.
  */
 function userKubeconfig(): string {
   const given = process.env.KUBECONFIG?.split(delimiter).find(Boolean);
@@ -184,8 +191,9 @@ export async function changeKubeconfig(
 }
 
 /**
- * Applies `change` to the file. If `keepsOriginal` is set, the original is backed up first. An original that contains a lab's private key
- * is never backed up, because the backup would keep that key after the lab is deleted.
+ * Applies `change` to the file. If `keepsOriginal` is set, the original is backed up first. An original that
+ * contains a lab's private key is never backed up, because the backup would keep that key after the lab is
+ * deleted.
  */
 async function rewrite(
   path: string,
@@ -204,8 +212,8 @@ async function rewrite(
 }
 
 /**
- * Takes the same lock as kubectl, so that the two cannot overwrite each other's changes. The lock is a symbolic
- * link that names this process, so that the next command can remove it if the process is killed.
+ * Takes the same lock as kubectl, so that the two cannot overwrite each other's changes. The lock is a
+ * symbolic link that names this process, so that the next command can remove it if the process is killed.
  */
 async function lock(path: string): Promise<Disposable> {
   const file = `${path}.lock`;

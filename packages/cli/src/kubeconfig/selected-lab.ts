@@ -13,7 +13,8 @@ export function requireDefaultLab(): Promise<void> {
 
 /**
  * Throws if kubectl's current context is for another lab than `name`, which the user has not named. `flag` is
- * the flag that names it. A context for a cluster that is not a lab, or a lab that does not exist, is no error.
+ * the flag that names it. A context for a cluster that is not a lab, or a lab that does not exist, is no
+ * error.
  */
 export async function requireSelectedLab(name: string, flag: string, kubeconfig?: string): Promise<void> {
   const own = new LabFolder(name);
@@ -32,7 +33,10 @@ async function isAmong(path: string, paths: readonly string[]): Promise<boolean>
   return (await Promise.all(paths.map((each) => realpath(each)))).includes(await realpath(path));
 }
 
-/** Returns the folders of the labs that kubectl's current context may be for, or none if `own` is the only lab. */
+/**
+ * Returns the folders of the labs that kubectl's current context may be for, or none if `own` is the only
+ * lab.
+ */
 async function selectedFolders(files: readonly string[], own: LabFolder): Promise<string[]> {
   // A lab's own kubeconfig also reveals a Compose lab, or a lab in another home.
   const names = await labNames();

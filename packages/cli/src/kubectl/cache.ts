@@ -16,7 +16,10 @@ export function cachedPath(name: ToolName, version: string, { platform, arch }: 
   return join(userCache(), `${name}-${version}-${platform}-${arch}`, name);
 }
 
-/** Returns the path of a tool's release, downloading it if it is not cached. Returns undefined if the user declines the download. */
+/**
+ * Returns the path of a tool's release, downloading it if it is not cached. Returns undefined if the user
+ * declines the download.
+ */
 export async function cachedRelease(
   name: ToolName,
   consent: Consent,
@@ -64,7 +67,8 @@ export function downloadHint(name: ToolName, action: string, platform: Platform 
 }
 
 /**
- * Asks a yes/no question on the terminal. Nothing is written to stdout, which may be piped into a program that expects the tool's output.
+ * Asks a yes/no question on the terminal. Nothing is written to stdout, which may be piped into a program
+ * that expects the tool's output.
  */
 async function agrees(question: string): Promise<boolean> {
   if (!process.stdin.isTTY || !process.stderr.isTTY) return false;

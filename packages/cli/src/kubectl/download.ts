@@ -15,7 +15,9 @@ import {
 
 const SILENCE_MS = 30_000;
 
-/** Downloads `url` to `path`, and throws if the file's SHA-256 does not match the published `.sha256` file. */
+/**
+ * Downloads `url` to `path`, and throws if the file's SHA-256 does not match the published `.sha256` file.
+ */
 export async function download(url: string, path: string, env: NodeJS.ProcessEnv): Promise<void> {
   const hash = createHash('sha256');
   let published: string | undefined;

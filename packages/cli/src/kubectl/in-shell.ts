@@ -1,4 +1,6 @@
-/** Makes kubectl work in `kubelab shell`, where the server address in the lab's kubeconfig is not reachable. */
+/**
+ * Makes kubectl work in `kubelab shell`, where the server address in the lab's kubeconfig is not reachable.
+ */
 import { errorMessage } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
 import { adminKubeconfig } from '@kubelab/lab/folder';

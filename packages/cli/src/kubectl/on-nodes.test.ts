@@ -28,8 +28,8 @@ function archive(files: Readonly<Record<string, string>>): Promise<Buffer> {
 }
 
 /**
- * Sets up a host that lacks the tools, a mirror that serves these files, and two fake nodes of this architecture. A local folder stands in
- * for the nodes' `/usr/local/bin`.
+ * Sets up a host that lacks the tools, a mirror that serves these files, and two fake nodes of this
+ * architecture. A local folder stands in for the nodes' `/usr/local/bin`.
  */
 async function machine(t: TestContext, architecture: string, served: Readonly<Record<string, Buffer>>) {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-tools-'));

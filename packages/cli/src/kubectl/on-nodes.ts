@@ -12,20 +12,23 @@ export type NodeTool = (typeof SHELL_TOOLS)[number];
 
 export interface InstallOptions {
   readonly consent: Consent;
-  /** The nodes on which to install the tools. Defaults to all nodes; nodes that are not running are skipped. */
+  /**
+   * The nodes on which to install the tools. Defaults to all nodes; nodes that are not running are skipped.
+   */
   readonly nodes?: readonly MemberPlan[] | undefined;
 }
 
 /**
- * The standard PATH for commands on nodes. A `netns` node would otherwise inherit the user's PATH, which can differ from the PATH in a
- * lesson's terminal.
+ * The standard PATH for commands on nodes. A `netns` node would otherwise inherit the user's PATH, which can
+ * differ from the PATH in a lesson's terminal.
  */
 export const NODE_PATH = 'PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 /** A shell pattern for the versions of kubectl that Kubernetes supports with this API server. */
 const KUBECTL_VERSIONS = [-1, 0, 1].map((skew) => `*v1.${Number(KUBERNETES_MINOR) + skew}.*`).join('|');
 /**
- * Defines `is TOOL PROGRAM`, which succeeds if the program runs on the node and prints that tool's version. The host's program may need
- * libraries that the node lacks, or may be a launcher, such as `snap`, that prints a version of its own.
+ * Defines `is TOOL PROGRAM`, which succeeds if the program runs on the node and prints that tool's version.
+ * The host's program may need libraries that the node lacks, or may be a launcher, such as `snap`, that
+ * prints a version of its own.
  */
 const IS = `is() {
   if [ "$1" = kubectl ]; then
@@ -44,8 +47,9 @@ cat >"$new" && chmod 755 "$new" && is "$0" "$new" && mv -f "$new" "$0"`;
 const PROCESSORS: Readonly<Record<string, string>> = { x86_64: 'x64', aarch64: 'arm64', ppc64le: 'ppc64' };
 
 /**
- * Installs the tools in `/usr/local/bin` on the nodes that lack them. It copies the host's binary if that runs on the node, and otherwise
- * uses the release for the node's platform. Returns a message for each tool that is still missing.
+ * Installs the tools in `/usr/local/bin` on the nodes that lack them. It copies the host's binary if that
+ * runs on the node, and otherwise uses the release for the node's platform. Returns a message for each tool
+ * that is still missing.
  */
 export async function installOnNodes(
   lab: OpenLab,
@@ -61,7 +65,8 @@ export async function installOnNodes(
       lab.driver.shellCommand(lab, node, ['env', NODE_PATH, 'sh', '-c', ...words]);
     const [machine = '', ...missing] = (await run(await shell(SURVEY, 'sh', ...tools))).trim().split('\n');
     const platform = { platform: 'linux', arch: PROCESSORS[machine] ?? machine };
-    // Skip tools whose download was declined or failed for an earlier node, so that the user is not asked again.
+    // Skip tools whose download was declined or failed for an earlier node, so that the user is not asked
+    // again.
     for (const tool of tools.filter((each) => missing.includes(each) && !problems.has(each))) {
       const install = await shell(INSTALL, tool);
       const isLikeHost = process.platform === 'linux' && process.arch === platform.arch;

@@ -16,7 +16,10 @@ const status = () => Promise.resolve(new Map([['node-1', { container: 'node-1' }
 const lab = { plan: { driver: 'docker' }, driver: { status } } as unknown as OpenLab;
 const onLinux = { skip: process.platform !== 'linux' && "the image's kubectl only runs on Linux" };
 
-/** Sets up an empty cache, a fake download server for kubectl, and a fake `docker` command whose image contains kubectl 1.32. */
+/**
+ * Sets up an empty cache, a fake download server for kubectl, and a fake `docker` command whose image
+ * contains kubectl 1.32.
+ */
 async function machine(t: TestContext) {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-kubectl-'));
   const state = { folder, isOnline: true, requests: 0 };

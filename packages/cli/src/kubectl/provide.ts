@@ -11,8 +11,9 @@ import { RELEASE } from './releases.ts';
 const IMAGE_PATHS = ['/usr/bin/kubectl', '/usr/local/bin/kubectl'];
 
 /**
- * Returns the path of a cached kubectl. It prefers the Kubernetes version that kubelab implements, and otherwise takes the newest one. If
- * no kubectl is cached, it returns the download path for the preferred version.
+ * Returns the path of a cached kubectl. It prefers the Kubernetes version that kubelab implements, and
+ * otherwise takes the newest one. If no kubectl is cached, it returns the download path for the preferred
+ * version.
  */
 export function keptKubectl(): string {
   // If the cache cannot be listed, the preferred version is used, and downloading it reports the problem.
@@ -24,15 +25,16 @@ export function keptKubectl(): string {
 }
 
 /**
- * Provides kubectl on a machine where it is not installed, and returns its path. If the user agrees, downloads the release that matches the
- * lab. Otherwise copies kubectl from the lab's image, which has an older version.
+ * Provides kubectl on a machine where it is not installed, and returns its path. If the user agrees,
+ * downloads the release that matches the lab. Otherwise copies kubectl from the lab's image, which has an
+ * older version.
  *
  * kubectl runs on the host, so that local files, editors and `port-forward` work.
  */
 export async function provideKubectl(lab: OpenLab, mayFetch: boolean): Promise<string> {
   const kept = [keptKubectl()].find(existsSync);
-  // Reuse the cached kubectl if it is the expected release. Without `mayFetch`, reuse any cached version, so that a user who already chose
-  // a different version is not asked again.
+  // Reuse the cached kubectl if it is the expected release. Without `mayFetch`, reuse any cached version, so
+  // that a user who already chose a different version is not asked again.
   if (kept !== undefined && (kept === cachedPath('kubectl', RELEASE) || !mayFetch)) return kept;
   let failure: unknown;
   try {
@@ -60,8 +62,8 @@ async function versionOf(path: string): Promise<string | undefined> {
 }
 
 /**
- * Copies kubectl from one of the lab's containers to `target`. Returns false if the lab has no container with kubectl. The image's kubectl
- * only runs on Linux.
+ * Copies kubectl from one of the lab's containers to `target`. Returns false if the lab has no container with
+ * kubectl. The image's kubectl only runs on Linux.
  */
 async function copyFromImage(lab: OpenLab, target: string): Promise<boolean> {
   if (process.platform !== 'linux' || !describeDriver(lab.plan.driver).needsEngine) return false;

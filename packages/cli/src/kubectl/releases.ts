@@ -13,7 +13,9 @@ export interface Release {
   readonly version: string;
   /** The download URL. The file's SHA-256 checksum is published at the same URL with the suffix `.sha256`. */
   readonly url: string;
-  /** The program's path in the archive. Absent if the download is the program itself rather than an archive. */
+  /**
+   * The program's path in the archive. Absent if the download is the program itself rather than an archive.
+   */
   readonly entry?: string;
 }
 
@@ -27,8 +29,8 @@ const HELM = 'v4.2.4';
 const PROCESSORS: Readonly<Record<string, string>> = { x64: 'amd64', ia32: '386', ppc64: 'ppc64le' };
 
 /**
- * Returns the version and download URL of a tool for a platform. The URL points to the publisher's site, or to `KUBELAB_<TOOL>_MIRROR` if
- * that is set.
+ * Returns the version and download URL of a tool for a platform. The URL points to the publisher's site, or
+ * to `KUBELAB_<TOOL>_MIRROR` if that is set.
  */
 export function releaseOf(
   name: ToolName,

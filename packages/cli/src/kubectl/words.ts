@@ -11,8 +11,9 @@ export function mayDelete(client: keyof typeof DELETING, args: readonly string[]
 }
 
 /**
- * Splits the arguments of `kubelab kubectl` or `kubelab helm` into those for kubelab and those for the tool. kubelab's flags must come
- * first, because the tool also uses `--name` and `--`. Everything from the first argument that is not a kubelab flag is passed to the tool.
+ * Splits the arguments of `kubelab kubectl` or `kubelab helm` into those for kubelab and those for the tool.
+ * kubelab's flags must come first, because the tool also uses `--name` and `--`. Everything from the first
+ * argument that is not a kubelab flag is passed to the tool.
  */
 export function splitArguments(argv: readonly string[]): { own: string[]; theirs: string[] } {
   let count = 0;

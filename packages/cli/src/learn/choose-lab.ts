@@ -1,8 +1,9 @@
 /**
  * Chooses which of two labs a lesson runs in.
  *
- * The ordinary lab, NAME, runs its control plane outside the nodes, so that lessons can break an etcd cluster. The second lab,
- * NAME-systemd, has kubeadm-style nodes, and is only created when a lesson needs such nodes.
+ * The ordinary lab, NAME, runs its control plane outside the nodes, so that lessons can break an etcd
+ * cluster. The second lab, NAME-systemd, has kubeadm-style nodes, and is only created when a lesson needs
+ * such nodes.
  */
 import { attempt, UsageError } from '@kubelab/component-base';
 import { LabFolder, type OpenLab } from '@kubelab/lab';
@@ -25,8 +26,8 @@ export function isSystemdName(name: string): boolean {
 }
 
 /**
- * Returns the lab name without its `-systemd` suffix. Passed to `--name`, this base name refers to both lesson labs: the one with systemd
- * and the one without.
+ * Returns the lab name without its `-systemd` suffix. Passed to `--name`, this base name refers to both
+ * lesson labs: the one with systemd and the one without.
  */
 export function baseName(name: string): string {
   return isSystemdName(name) ? name.slice(0, -SUFFIX.length) : name;
@@ -45,8 +46,8 @@ export function currentLab<T extends Named>(options: T): T {
 }
 
 /**
- * Makes later commands act on the lab `name`. There are two labs for lessons, with and without systemd, so this ends the lesson in the
- * other one.
+ * Makes later commands act on the lab `name`. There are two labs for lessons, with and without systemd, so
+ * this ends the lesson in the other one.
  */
 export function makeCurrent(name: string): void {
   const other = attempt(() => new LabFolder(isSystemdName(name) ? baseName(name) : name + SUFFIX));
@@ -56,8 +57,9 @@ export function makeCurrent(name: string): void {
 /**
  * Chooses the lab for this lesson: the ordinary lab or the systemd lab, which requires Docker.
  *
- * If the systemd lab is unavailable, a third-party lesson runs in the ordinary lab, which reports the missing features. The lesson may
- * still work there, because kubelab only guesses from its text that it needs systemd.
+ * If the systemd lab is unavailable, a third-party lesson runs in the ordinary lab, which reports the missing
+ * features. The lesson may still work there, because kubelab only guesses from its text that it needs
+ * systemd.
  */
 export async function labFor<T extends Named>(lesson: Lesson, options: T): Promise<T> {
   if (isSystemdName(options.name) || !needsSystemd(lesson)) return options;
@@ -71,12 +73,13 @@ export async function labFor<T extends Named>(lesson: Lesson, options: T): Promi
 }
 
 /**
- * There are two labs for lessons: an ordinary one and one with systemd. Throws a usage error if `lab` is the wrong one for this lesson.
- * The other lab is never started from the dashboard or from a lesson's terminal (LEARN-2).
+ * There are two labs for lessons: an ordinary one and one with systemd. Throws a usage error if `lab` is the
+ * wrong one for this lesson. The other lab is never started from the dashboard or from a lesson's terminal
+ * (LEARN-2).
  */
 export async function requireSuitable(lab: OpenLab, lesson: Lesson, { driver }: Named): Promise<void> {
-  // The systemd lab can run every Killercoda scenario, even one that does not need systemd, because Killercoda scenarios are written for
-  // clusters with systemd.
+  // The systemd lab can run every Killercoda scenario, even one that does not need systemd, because
+  // Killercoda scenarios are written for clusters with systemd.
   if (describeLab(lab.plan).hasSystemd && (lesson.cluster !== undefined || needsSystemd(lesson))) return;
   const { name } = await labFor(lesson, { name: baseName(lab.plan.name), driver });
   if (name === lab.plan.name || (isSystemdName(lab.plan.name) && !describeLab(lab.plan).hasSystemd)) return;

@@ -14,8 +14,9 @@ export async function requireConsent(
 ): Promise<void> {
   const unknown = lessons.filter((lesson) => !warned.has(lesson.folder) && needsConsent(lesson, driver));
   if (unknown.length === 0) return;
-  // Fail if this command runs inside a lesson. Elsewhere, a run without a terminal counts as unattended and continues with a warning. Here
-  // the caller may be another lesson's script, which must not bypass the user's consent.
+  // Fail if this command runs inside a lesson. Elsewhere, a run without a terminal counts as unattended and
+  // continues with a warning. Here the caller may be another lesson's script, which must not bypass the
+  // user's consent.
   if (isWithinLesson())
     throw new Error(
       `${oneLine(unknown[0]?.folder ?? '')} needs your confirmation: start it from the dashboard or from a terminal outside the lab`,

@@ -39,12 +39,14 @@ const BROKEN_MS = 60_000;
 const POLL_MS = 200;
 /** Messages go to stderr, so that stdout contains only the lesson's text. */
 const TO_STDERR: Reporter = { ...terminalReporter(), info: warn };
-/** In the ordinary lab, the control plane runs outside the nodes, so that lessons can break an etcd cluster. */
+/**
+ * In the ordinary lab, the control plane runs outside the nodes, so that lessons can break an etcd cluster.
+ */
 const ORDINARY = { init: 'kubelab', 'control-plane': 'processes', etcd: 3 } as const;
 
 /**
- * Opens the lab with this name, or returns undefined if it does not exist. Throws if the lab was not created for lessons, because a lesson
- * would reset it.
+ * Opens the lab with this name, or returns undefined if it does not exist. Throws if the lab was not created
+ * for lessons, because a lesson would reset it.
  */
 export async function findLessonLab({ name, driver }: LessonLabOptions): Promise<OpenLab | undefined> {
   const folder = new LabFolder(name);
@@ -64,8 +66,8 @@ export async function findLessonLab({ name, driver }: LessonLabOptions): Promise
 }
 
 /**
- * Creates the lab if it does not exist, and starts it if it is stopped. Members that a lesson has killed stay down, except the
- * dashboard. If any of `lessons` need consent, the user is asked first.
+ * Creates the lab if it does not exist, and starts it if it is stopped. Members that a lesson has killed stay
+ * down, except the dashboard. If any of `lessons` need consent, the user is asked first.
  */
 export async function runningLab(
   options: LessonLabOptions,
@@ -90,8 +92,8 @@ export async function runningLab(
 
   report.info(`Starting the lab "${lab.plan.name}" for lessons. The first start takes the longest.`);
   await setDown(lab, () => []);
-  // Tolerate a failed startup during a lesson. The lesson may have broken a kubelet or the control plane, and the learner still needs the
-  // terminal and the checks.
+  // Tolerate a failed startup during a lesson. The lesson may have broken a kubelet or the control plane, and
+  // the learner still needs the terminal and the checks.
   const mayBeBroken = describeLab(lab.plan).hasSystemd && readPlace(lab.folder) !== undefined;
   const { bringUp } = await import('../operations/start.ts');
   await bringUp(lab, report, mayBeBroken ? BROKEN_MS : undefined).catch(async (error: unknown) => {
@@ -116,7 +118,10 @@ async function startDashboard(
   }
 }
 
-/** Starts only the node that runs the terminal. It does not wait for Ready, because the lesson may have stopped the API server. */
+/**
+ * Starts only the node that runs the terminal. It does not wait for Ready, because the lesson may have
+ * stopped the API server.
+ */
 async function startNode(lab: OpenLab, node: MemberPlan, report: Reporter): Promise<OpenLab> {
   report.info(`Starting ${node.name}, which runs the lesson's terminal and checks.`);
   await (await import('../operations/start.ts')).startMembers(lab, [node]);
@@ -132,7 +137,10 @@ async function startNode(lab: OpenLab, node: MemberPlan, report: Reporter): Prom
   return openFolder(lab.folder);
 }
 
-/** Starts the process that serves the lesson to the dashboard, unless it is running. It exits when the lab stops. */
+/**
+ * Starts the process that serves the lesson to the dashboard, unless it is running. It exits when the lab
+ * stops.
+ */
 export function resumeTutor({ folder, plan }: OpenLab): void {
   ensureTutor(folder, [...THIS_COMMAND, 'learn', '--tutor', `--name=${plan.name}`]);
 }
@@ -144,11 +152,13 @@ export function hostOf(lab: OpenLab, options: LessonLabOptions): Host {
     async approve(lesson) {
       const isRestart = readPlace(lab.folder)?.folder === lesson.folder;
       if (!isRestart) await requireSuitable(lab, lesson, options);
-      // Do not ask for consent if the current lesson is restarted from inside the lab, because the same scripts have already run.
+      // Do not ask for consent if the current lesson is restarted from inside the lab, because the same
+      // scripts have already run.
       if (!isRestart || !isWithinLesson()) await requireConsent([lesson], lab.plan.driver, yes);
     },
     async install(programs) {
-      // Always install crictl on systemd nodes. A learner who repairs a node may want it, even if the lesson's solution does not use it.
+      // Always install crictl on systemd nodes. A learner who repairs a node may want it, even if the
+      // lesson's solution does not use it.
       const tools = NODE_TOOLS.filter((tool) =>
         tool === 'crictl' ? describeLab(lab.plan).hasSystemd : programs.includes(tool),
       );

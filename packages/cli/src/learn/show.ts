@@ -12,7 +12,10 @@ export function isWithinLesson(): boolean {
   return process.env[WITHIN_LESSON] !== undefined;
 }
 
-/** Returns the command line that the user must type to run a `learn` subcommand. It differs inside and outside the lab. */
+/**
+ * Returns the command line that the user must type to run a `learn` subcommand. It differs inside and outside
+ * the lab.
+ */
 export function learnCommand(lab: string, word: string): string {
   if (isWithinLesson()) return `kubelab learn ${word}`;
   const name = baseName(lab);

@@ -7,7 +7,9 @@ import { readManifests } from '../crashtest/manifests/read.ts';
 
 const ESTABLISHED_MS = 30_000;
 
-/** Installs the CRDs from these paths and objects, and waits until they are served. Other objects are ignored. */
+/**
+ * Installs the CRDs from these paths and objects, and waits until they are served. Other objects are ignored.
+ */
 export async function installCrds(lab: OpenLab, sources: readonly (string | object)[]): Promise<void> {
   const definitions: KubeObject[] = [];
   for (const source of sources) {

@@ -91,7 +91,10 @@ function flagsOf(options: LabOptions): string[] {
   return [...given.map(([name, value]) => `--${name}=${value}`), ...flags];
 }
 
-/** Records synchronously, because an exit handler cannot wait, and CI collects the file as soon as the process exits. */
+/**
+ * Records synchronously, because an exit handler cannot wait, and CI collects the file as soon as the process
+ * exits.
+ */
 function recordAtExit(runner: LabRunner, file: string): void {
   recordings.set(runner, file);
   if (watchesExit) return;

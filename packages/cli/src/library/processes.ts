@@ -1,8 +1,9 @@
 /**
- * Runs a lab's operations in a helper process (`serve.ts`), because the operations change `process.env` and handle signals.
+ * Runs a lab's operations in a helper process (`serve.ts`), because the operations change `process.env` and
+ * handle signals.
  *
- * This file and `index.ts` run in the user's own process, and must load quickly. The only other kubelab code that they
- * may import is therefore `user-folders.ts`, `lab-remover.ts`, `errors.ts` and `remove-tree.ts`.
+ * This file and `index.ts` run in the user's own process, and must load quickly. The only other kubelab code
+ * that they may import is therefore `user-folders.ts`, `lab-remover.ts`, `errors.ts` and `remove-tree.ts`.
  */
 import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
 import type { Socket } from 'node:net';
@@ -26,7 +27,10 @@ interface CallOptions {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Runs the calls and commands of one lab, and has what it `owns` removed if this process ends without calling `down`. */
+/**
+ * Runs the calls and commands of one lab, and has what it `owns` removed if this process ends without calling
+ * `down`.
+ */
 export class LabRunner {
   readonly name: string;
   readonly home: string;
@@ -57,7 +61,10 @@ export class LabRunner {
     };
   }
 
-  /** Runs a call in a helper process. Concurrent calls get separate helpers, because a lab's locks are held per process. */
+  /**
+   * Runs a call in a helper process. Concurrent calls get separate helpers, because a lab's locks are held
+   * per process.
+   */
   async call<Name extends keyof Calls>(
     name: Name,
     argument?: Parameters<Calls[Name]>[0],
@@ -100,7 +107,10 @@ export class LabRunner {
   }
 }
 
-/** A helper process. It exits when a call fails, after it has been idle for a while, or with the importing process. */
+/**
+ * A helper process. It exits when a call fails, after it has been idle for a while, or with the importing
+ * process.
+ */
 class Helper {
   readonly #child;
   readonly #lines;
@@ -125,8 +135,8 @@ class Helper {
   }
 
   /**
-   * Reports whether this helper process can be reused. It must still be running, and its environment and working directory must match those
-   * of the calling process.
+   * Reports whether this helper process can be reused. It must still be running, and its environment and
+   * working directory must match those of the calling process.
    */
   canRunIn(env: NodeJS.ProcessEnv): boolean {
     return this.#child.stdin.writable && this.#context === contextOf(env);

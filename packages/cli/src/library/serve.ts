@@ -1,4 +1,7 @@
-/** The process that runs the library's calls on one lab. It reads one call per line from stdin, and exits if a call fails. */
+/**
+ * The process that runs the library's calls on one lab. It reads one call per line from stdin, and exits if a
+ * call fails.
+ */
 import { createInterface } from 'node:readline';
 import { openLab, operate, requireMembers } from '@kubelab/lab';
 import { describeLab } from '@kubelab/lab/plan';
@@ -28,8 +31,8 @@ function callsOn(name: string) {
     return [lab, requireMembers(lab.plan, [member])] as const;
   };
   return {
-    // Run `up` and `load` through their CLI commands, because library users can pass command-line flags to both. The library also exposes
-    // the output of `up`, through `onOutput`.
+    // Run `up` and `load` through their CLI commands, because library users can pass command-line flags to
+    // both. The library also exposes the output of `up`, through `onOutput`.
     up: (flags: readonly string[]) => upForTests.run(['--name', name, ...flags]),
     down: async () => void (await downLab({ name }, report)),
     env: async () => labVariables(await openLab(name)),
@@ -74,8 +77,8 @@ export async function serveLibrary(name: string): Promise<number> {
     for (const signal of SIGNALS) process.off(signal, ignore);
     const [call, argument] = JSON.parse(line) as [keyof Calls, unknown];
     const result = await calls[call](argument as never);
-    // Ignore signals between calls. Ctrl+C reaches both the parent process and this one. This process must stay alive, because the parent's
-    // signal handler may still send it a call.
+    // Ignore signals between calls. Ctrl+C reaches both the parent process and this one. This process must
+    // stay alive, because the parent's signal handler may still send it a call.
     for (const signal of SIGNALS) process.on(signal, ignore);
     // The record separator distinguishes the result from other output (RFC 7464).
     process.stdout.write(`\x1e${JSON.stringify({ result })}\n`);

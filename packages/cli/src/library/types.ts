@@ -2,7 +2,10 @@
 export interface LabOptions {
   /** The default is a new unique name. */
   readonly name?: string;
-  /** The default is `docker` if a container engine is running, and otherwise `netns`. `hollow` nodes run no containers. */
+  /**
+   * The default is `docker` if a container engine is running, and otherwise `netns`. `hollow` nodes run no
+   * containers.
+   */
   readonly driver?: 'docker' | 'netns' | 'hollow';
   /** Runs the members in one process. The default driver is then `hollow`. */
   readonly light?: boolean;
@@ -13,26 +16,35 @@ export interface LabOptions {
   /** The default is 1. */
   readonly apiservers?: number;
   /**
-   * The set of timings to use. `kubernetes` selects the timings of upstream Kubernetes. The default is `lab`. If the `light` option is set,
-   * the default is the slower `light` set.
+   * The set of timings to use. `kubernetes` selects the timings of upstream Kubernetes. The default is `lab`.
+   * If the `light` option is set, the default is the slower `light` set.
    */
   readonly timings?: 'lab' | 'light' | 'repair' | 'kubernetes';
   /** The path of a configuration file, as for `kubelab up --config`. */
   readonly config?: string;
   /** Further flags of `kubelab up`. */
   readonly flags?: readonly string[];
-  /** Images to load into every node. Each is the name of an image in the host's container engine, or the path of an image archive. */
+  /**
+   * Images to load into every node. Each is the name of an image in the host's container engine, or the path
+   * of an image archive.
+   */
   readonly images?: readonly string[];
   /**
    * CustomResourceDefinitions to install: objects, or the paths of files, folders or kustomizations. They are
    * established when `createLab` resolves, and `reset()` keeps them.
    */
   readonly crds?: readonly (string | object)[];
-  /** Aborts the start: `createLab` removes what it has started, and rejects. Has no effect once the lab is ready. */
+  /**
+   * Aborts the start: `createLab` removes what it has started, and rejects. Has no effect once the lab is
+   * ready.
+   */
   readonly signal?: AbortSignal;
   /** The folder that holds the lab. The default is a new one, which is removed with the lab. */
   readonly home?: string;
-  /** A file, such as `run.html`, to write a recording of the lab to. It is written when the lab is removed or the process exits. */
+  /**
+   * A file, such as `run.html`, to write a recording of the lab to. It is written when the lab is removed or
+   * the process exits.
+   */
   readonly record?: string;
   /** Called with each line that kubelab prints while the lab starts. */
   readonly onOutput?: (line: string) => void;
@@ -55,11 +67,16 @@ export interface SharedLab {
   readonly name: string;
   /** The argument of `attachLab`. */
   readonly handle: LabHandle;
-  /** The path of the lab's kubeconfig file, for use with `KUBECONFIG`, `--kubeconfig` or any client library. */
+  /**
+   * The path of the lab's kubeconfig file, for use with `KUBECONFIG`, `--kubeconfig` or any client library.
+   */
   readonly kubeconfig: string;
   /** Environment variables to pass to other programs: `KUBECONFIG` and the etcdctl settings. */
   readonly env: Readonly<Record<string, string>>;
-  /** Runs a kubelab command on this lab and returns its stdout. If the command fails, throws an error that contains its stderr. */
+  /**
+   * Runs a kubelab command on this lab and returns its stdout. If the command fails, throws an error that
+   * contains its stderr.
+   */
   kubelab(...words: readonly string[]): Promise<string>;
   /** Loads images into all nodes. */
   load(...images: readonly string[]): Promise<void>;
@@ -76,8 +93,9 @@ export interface SharedLab {
   /** Saves the objects, the volume data and the list of nodes. Replaces a save of the same name. */
   save(name?: string): Promise<void>;
   /**
-   * Restores a save, and resolves when its pods are Ready. The default is the last unnamed `save()`, or else the lab's initial state. With
-   * `restartPods`, unchanged pods are recreated too. The reset cannot be undone.
+   * Restores a save, and resolves when its pods are Ready. The default is the last unnamed `save()`, or else
+   * the lab's initial state. With `restartPods`, unchanged pods are recreated too. The reset cannot be
+   * undone.
    */
   reset(name?: string, options?: { readonly restartPods?: boolean }): Promise<void>;
   /** Returns the state of every node and component, like `kubelab status --json`. */

@@ -23,8 +23,8 @@ export async function nodeAddresses(lab: OpenLab): Promise<Map<string, string>> 
 }
 
 /**
- * Returns the node's address, or loopback if this machine has no route to it. A test connection could not tell,
- * because it would take the default route, where a VPN or a proxy may accept it.
+ * Returns the node's address, or loopback if this machine has no route to it. A test connection could not
+ * tell, because it would take the default route, where a VPN or a proxy may accept it.
  */
 export async function reachableAddress(lab: OpenLab, node?: string): Promise<string> {
   const { name } = nodeOf(lab, node);
@@ -45,7 +45,10 @@ export async function hasRunningPod(lab: OpenLab, namespace: string, labelSelect
   }
 }
 
-/** Returns the Services of a namespace, or of all, with one URL for each node port that this machine can reach. */
+/**
+ * Returns the Services of a namespace, or of all, with one URL for each node port that this machine can
+ * reach.
+ */
 export async function serviceUrls(
   lab: OpenLab,
   namespace: string | undefined,

@@ -1,4 +1,7 @@
-/** The defaults that `minikube config` stores. They are in kubelab's home, apart from those of a real minikube. */
+/**
+ * The defaults that `minikube config` stores. They are in kubelab's home, apart from those of a real
+ * minikube.
+ */
 import { mkdir, readFile, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { attempt, ifMissing, UsageError } from '@kubelab/component-base';
@@ -16,7 +19,9 @@ const KEYS =
     /\s+/,
   );
 
-/** These settings tune minikube's reminders, its audit log and its cache, or ask for what a lab always does. */
+/**
+ * These settings tune minikube's reminders, its audit log and its cache, or ask for what a lab always does.
+ */
 export const UNUSED_KEY = /^(Want\w+|ReminderWaitPeriodInHours|MaxAuditEntries|EmbedCerts|cache)$/;
 
 const asStartCall = (defaults: Defaults) =>

@@ -27,7 +27,10 @@ import { findProfile, isOwn, labNameOf, openProfile, profileOf } from './profile
 
 const STATES = { running: 'Running', paused: 'Paused', restarting: 'Error', down: 'Stopped' } as const;
 
-/** Creates the profile's lab, or applies the flags to it and starts it. Only `minikube start` starts stopped nodes. */
+/**
+ * Creates the profile's lab, or applies the flags to it and starts it. Only `minikube start` starts stopped
+ * nodes.
+ */
 export async function startProfile(
   profile: string,
   given: FlagsOf<'start'>,

@@ -30,8 +30,9 @@ interface DebugOptions {
 }
 
 /**
- * Runs a member with an inspector until the user interrupts this command. The inspector listens on the member's
- * own loopback interface, which may be in a container, so this process forwards the debugger's connections.
+ * Runs a member with an inspector until the user interrupts this command. The inspector listens on the
+ * member's own loopback interface, which may be in a container, so this process forwards the debugger's
+ * connections.
  */
 export async function debugMember(
   lab: OpenLab,

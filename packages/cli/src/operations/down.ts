@@ -23,7 +23,10 @@ export interface DownOptions {
   readonly name: string;
   /** Also removes kubelab's images from the host's container engine. */
   readonly images?: boolean;
-  /** Called with a warning if the lab has volume data or saves that the user made. If it throws, nothing changes. */
+  /**
+   * Called with a warning if the lab has volume data or saves that the user made. If it throws, nothing
+   * changes.
+   */
   readonly confirm?: ((warning: string) => Promise<void>) | undefined;
 }
 
@@ -32,12 +35,17 @@ export type Removal =
       readonly found: 'lab';
       /** The claims and folders whose data was deleted. */
       readonly claims: readonly string[];
-      /** Files in the lab's folder that kubelab did not create. If there are any, the folder is not deleted. */
+      /**
+       * Files in the lab's folder that kubelab did not create. If there are any, the folder is not deleted.
+       */
       readonly otherFiles: readonly string[];
     }
   | { readonly found: 'leftovers' | 'nothing' };
 
-/** Stops a lab and deletes it with all its data, after any running save or reset. Succeeds if there is no such lab. */
+/**
+ * Stops a lab and deletes it with all its data, after any running save or reset. Succeeds if there is no such
+ * lab.
+ */
 export function downLab(options: DownOptions, report: Reporter): Promise<Removal> {
   const { name, images = false } = options;
   const folder = new LabFolder(name);
@@ -128,7 +136,10 @@ async function removeLeftovers(folder: LabFolder, images: boolean): Promise<Remo
   return { found: 'nothing' };
 }
 
-/** Removes what an `up` has left that was interrupted before it stored the plan: a claim, and a draft of the plan. */
+/**
+ * Removes what an `up` has left that was interrupted before it stored the plan: a claim, and a draft of the
+ * plan.
+ */
 async function removeUnfinished(folder: LabFolder): Promise<void> {
   const drafts = (await readdir(folder.path).catch(ifMissing)) ?? [];
   const isClaimed = (await otherClaims('')).some((claim) => claim.folder === folder.path);

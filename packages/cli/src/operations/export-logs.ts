@@ -25,8 +25,8 @@ const OBJECTS: Readonly<Record<string, string>> = {
 };
 
 /**
- * Writes the logs and the state of a lab into a folder, without secrets. Returns the parts that could not be read,
- * each with the reason.
+ * Writes the logs and the state of a lab into a folder, without secrets. Returns the parts that could not be
+ * read, each with the reason.
  */
 export async function exportLogs(lab: OpenLab, folder: string): Promise<string[]> {
   requireNothingLost(folder);
@@ -72,7 +72,10 @@ async function collect(lab: OpenLab, folder: string): Promise<string[]> {
   return problems;
 }
 
-/** Throws if the export would overwrite the user's files. An earlier export, recognized by its API server log, may be overwritten. */
+/**
+ * Throws if the export would overwrite the user's files. An earlier export, recognized by its API server log,
+ * may be overwritten.
+ */
 function requireNothingLost(folder: string): void {
   const isThere = (name: string) => existsSync(join(folder, name));
   if (isThere('members/apiserver-1.log')) return;

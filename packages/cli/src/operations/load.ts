@@ -21,8 +21,8 @@ import { registersItself } from '../core/kubelet-args.ts';
 import type { Reporter } from '../reporter.ts';
 
 /**
- * The command that imports an archive into containerd. It must run on the node: on the host, `ctr` could connect to the host's own
- * containerd.
+ * The command that imports an archive into containerd. It must run on the node: on the host, `ctr` could
+ * connect to the host's own containerd.
  */
 const CONTAINERD_LOAD = ['ctr', '--namespace', 'k8s.io', 'images', 'import', '-'];
 
@@ -62,13 +62,15 @@ async function load(
   const path =
     'file' in source ? source.file : await saveFromHost(source.image, join(scratch.path, 'image.tar'));
   let archive = await readArchive(path, scratch.path, name);
-  // podman saves the image `web:1` as `localhost/web:1`, which a node would treat as a different image. Restore the requested name.
+  // podman saves the image `web:1` as `localhost/web:1`, which a node would treat as a different image.
+  // Restore the requested name.
   const asked = 'image' in source && name === undefined ? withTag(source.image) : undefined;
   if (asked !== undefined && archive.images[0]?.tags[0] === `localhost/${asked}`)
     archive = await readArchive(path, scratch.path, asked);
   const names = archive.images.flatMap(({ tags }) => tags);
   const overridesHost = asked === undefined && describeLab(lab.plan).hasContainers;
-  // Only add the image to the lab's image store if all nodes should get it, because every node can pull from that store.
+  // Only add the image to the lab's image store if all nodes should get it, because every node can pull from
+  // that store.
   if (nodes === undefined)
     await new ImageStore(lab.folder.images).add(archive, overridesHost ? await idsOnHost(names) : undefined);
   await loadIntoNodes(lab, { path: archive.path, names }, nodes, report);
@@ -125,8 +127,8 @@ async function saveFromHost(image: string, path: string): Promise<string> {
 }
 
 /**
- * Loads the archive into the container runtime of each running node, so that `imagePullPolicy: Never` works too. Nodes that start later
- * fetch the image from the image server.
+ * Loads the archive into the container runtime of each running node, so that `imagePullPolicy: Never` works
+ * too. Nodes that start later fetch the image from the image server.
  */
 async function loadIntoNodes(
   lab: OpenLab,
@@ -160,8 +162,8 @@ async function loadIntoNodes(
       );
       await Promise.all([once(child, 'close'), sent]);
       await sync();
-      // Ignore the failure if the node's kubelet does not register itself. On such a node, the container runtime only starts once the Node
-      // object exists.
+      // Ignore the failure if the node's kubelet does not register itself. On such a node, the container
+      // runtime only starts once the Node object exists.
       if (child.exitCode !== 0 && registersItself(node.node?.kubeletExtraArgs))
         throw new Error(`${node.name} could not load the image`);
     }),
@@ -171,8 +173,8 @@ async function loadIntoNodes(
 }
 
 /**
- * Tells the node's kubelet to discard these images if the power fails before they are on disk. Returns the function
- * that syncs them. A load that is repeated also removes the record of the interrupted one.
+ * Tells the node's kubelet to discard these images if the power fails before they are on disk. Returns the
+ * function that syncs them. A load that is repeated also removes the record of the interrupted one.
  */
 async function recordUnsynced(
   lab: OpenLab,

@@ -15,7 +15,10 @@ import { SILENT } from '../reporter.ts';
 
 export { publishedPorts };
 
-/** Changes which ports of Services a lab publishes on localhost, and returns these ports. A stopped lab has none. */
+/**
+ * Changes which ports of Services a lab publishes on localhost, and returns these ports. A stopped lab has
+ * none.
+ */
 export async function setPublishing(
   lab: OpenLab,
   publishServices: Publishing,

@@ -65,7 +65,9 @@ export async function resetToSave(name: string, options: ResetOptions, { warn }:
   return outcome;
 }
 
-/** A reset keeps the lab's settings, but the save may be from before an add-on was turned off or reconfigured. */
+/**
+ * A reset keeps the lab's settings, but the save may be from before an add-on was turned off or reconfigured.
+ */
 async function reapplySettings(lab: OpenLab): Promise<void> {
   const { plan } = lab;
   const hasProxyOptions = runsInPods(plan, 'kube-proxy') && plan.proxyMode !== undefined;

@@ -24,7 +24,9 @@ export async function startAndAwait(
   await awaitMembers(lab, members, sinceMs, report);
 }
 
-/** Restarts these members with the current code, and resolves when they work. Those that are down are started. */
+/**
+ * Restarts these members with the current code, and resolves when they work. Those that are down are started.
+ */
 export async function restartMembers(
   lab: OpenLab,
   members: readonly MemberPlan[],
@@ -65,7 +67,9 @@ function inBatches(members: readonly MemberPlan[]): MemberPlan[][] {
   });
 }
 
-/** Restarts members of one kind, and does not wait until they work. On a node, the containers keep running. */
+/**
+ * Restarts members of one kind, and does not wait until they work. On a node, the containers keep running.
+ */
 export async function replaceProcesses(lab: OpenLab, members: readonly MemberPlan[]): Promise<void> {
   const { hasContainers, hasSystemd } = describeLab(lab.plan);
   if (!hasContainers || members[0]?.kind !== 'node') {

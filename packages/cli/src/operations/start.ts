@@ -55,7 +55,9 @@ export async function startLab(lab: OpenLab, report: Reporter): Promise<StartedL
   return bringUp(lab, report);
 }
 
-/** Starts these members, or restarts them if their settings are outdated. Does not wait until they are ready. */
+/**
+ * Starts these members, or restarts them if their settings are outdated. Does not wait until they are ready.
+ */
 export async function startMembers(
   opened: OpenLab,
   chosen: readonly MemberPlan[],
@@ -83,9 +85,10 @@ export async function startMembers(
 }
 
 /**
- * Starts every member that the user has not stopped, and waits until the nodes are Ready and DNS responds. Standby replicas start last. A
- * member that is already running is left alone, unless its settings are outdated, this call renews its certificates, or its kubelet is
- * frozen. `waitMs` is how long to wait for each part of the lab to become ready. `undo` is called if nodes do not come back from a restart.
+ * Starts every member that the user has not stopped, and waits until the nodes are Ready and DNS responds.
+ * Standby replicas start last. A member that is already running is left alone, unless its settings are
+ * outdated, this call renews its certificates, or its kubelet is frozen. `waitMs` is how long to wait for
+ * each part of the lab to become ready. `undo` is called if nodes do not come back from a restart.
  */
 export async function bringUp(
   lab: OpenLab,
@@ -95,7 +98,8 @@ export async function bringUp(
 ): Promise<StartedLab> {
   using _umask = standardUmask();
   const open = await withLatestState(lab);
-  // Rewrite the record that reserves the lab's ports and subnet. The record is stored in /tmp, so a reboot may have deleted it.
+  // Rewrite the record that reserves the lab's ports and subnet. The record is stored in /tmp, so a reboot
+  // may have deleted it.
   if (describeLab(open.plan).managesMembers) await writeClaim(claimOf(lab.folder.path, open.plan));
   const startMs = performance.now();
   const withoutPlugin = await (describeLab(open.plan).hasControlPlane
@@ -126,8 +130,8 @@ async function startCluster(
   await requireFreePort(lab, before);
   const failing = new FailingMembers(lab, before);
   const thawed = await restartFrozenKubelets(lab, plan.members);
-  // Find the static pod manifests that the user has removed, to warn about them. They are not restored, because starting a systemd node
-  // should behave like rebooting a real machine.
+  // Find the static pod manifests that the user has removed, to warn about them. They are not restored,
+  // because starting a systemd node should behave like rebooting a real machine.
   const removed = describeLab(plan).hasSystemd ? await withoutManifests(lab) : [];
   for (const { name, host } of removed)
     report.warn(
@@ -185,8 +189,9 @@ async function stopOtherVersion(
 }
 
 /**
- * Renews the lab's certificates if necessary, and updates their copy in the user's kubeconfig. Members read their
- * certificates when they start, so the lab is stopped first. If this command is killed, none keeps an old one.
+ * Renews the lab's certificates if necessary, and updates their copy in the user's kubeconfig. Members read
+ * their certificates when they start, so the lab is stopped first. If this command is killed, none keeps an
+ * old one.
  */
 async function renewCertificates(lab: OpenLab, { warn }: Reporter, membersNowMs: number): Promise<void> {
   if (await completePki(lab, membersNowMs)) {
@@ -200,7 +205,10 @@ async function renewCertificates(lab: OpenLab, { warn }: Reporter, membersNowMs:
   );
 }
 
-/** Reports whether the port becomes free after a short wait. A killed process holds its port until its last thread has exited. */
+/**
+ * Reports whether the port becomes free after a short wait. A killed process holds its port until its last
+ * thread has exited.
+ */
 async function becomesFree(port: number): Promise<boolean> {
   for (let tries = 0; tries < 10; tries++) {
     if (await canListen(port)) return true;
@@ -209,7 +217,10 @@ async function becomesFree(port: number): Promise<boolean> {
   return false;
 }
 
-/** Fails if another program uses one of the lab's ports, because that program would receive the lab's requests. */
+/**
+ * Fails if another program uses one of the lab's ports, because that program would receive the lab's
+ * requests.
+ */
 async function requireFreePort(lab: OpenLab, states: ReadonlyMap<string, MemberStatus>): Promise<void> {
   for (const member of lab.plan.members) {
     // Skip the dashboard's port: the lab works without the dashboard, which retries until its port is free.
@@ -226,8 +237,8 @@ async function requireFreePort(lab: OpenLab, states: ReadonlyMap<string, MemberS
 }
 
 /**
- * Returns the ports that must be free for a member to start. The load balancer only needs its API port, and still works if its Ingress
- * ports are in use.
+ * Returns the ports that must be free for a member to start. The load balancer only needs its API port, and
+ * still works if its Ingress ports are in use.
  */
 function neededPorts({ kind, published }: MemberPlan): number[] {
   return kind === 'lb' && published.rest !== undefined ? [published.rest] : Object.values(published);

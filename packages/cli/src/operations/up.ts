@@ -69,7 +69,9 @@ export interface UpOptions {
   readonly kindCluster?: string;
   /** How to ask for hollow nodes with the caller's options. If it is set, the user is not offered them. */
   readonly insteadOfHollow?: string;
-  /** True if a new lab takes no well-known ports, and publishes no Services unless its settings ask for that. */
+  /**
+   * True if a new lab takes no well-known ports, and publishes no Services unless its settings ask for that.
+   */
   readonly isForTests?: boolean;
   /** True if the members that the user has stopped stay down, unless the whole lab is stopped. */
   readonly keepsStopped?: boolean;
@@ -77,7 +79,10 @@ export interface UpOptions {
   readonly hasLock?: boolean;
 }
 
-/** Creates a lab or extends an existing one, starts it, and waits until it is ready. Invalid settings change nothing. */
+/**
+ * Creates a lab or extends an existing one, starts it, and waits until it is ready. Invalid settings change
+ * nothing.
+ */
 export async function upLab(options: UpOptions, report: Reporter): Promise<StartedLab> {
   const folder = new LabFolder(options.name);
   await using _lock = options.hasLock === true ? undefined : await takeCreationLock(folder, report.info);
@@ -126,8 +131,8 @@ type Findings = Pick<LabPlan, 'isFallback' | 'gaps'>;
 type ResolvedRequest = { readonly request: LabRequest } & Findings;
 
 /**
- * Plans a new lab and writes its folder, without starting it. Warns about kernel features that the nodes lack. The caller must hold the
- * creation lock.
+ * Plans a new lab and writes its folder, without starting it. Warns about kernel features that the nodes
+ * lack. The caller must hold the creation lock.
  */
 export async function createLab(
   folder: LabFolder,
@@ -187,7 +192,10 @@ async function extendLab(
   return lab;
 }
 
-/** Validates the settings, and chooses the driver, the container runtime and the programs of the control plane. */
+/**
+ * Validates the settings, and chooses the driver, the container runtime and the programs of the control
+ * plane.
+ */
 export async function resolveRequest(
   { name, settings, config: file, profile, kindCluster, insteadOfHollow, notify, isForTests }: UpOptions,
   current: LabPlan | undefined,
@@ -220,7 +228,8 @@ export async function resolveRequest(
     report,
   };
   const known = current && describeLab(current);
-  // If host features were missing last time, check the machine again, because the user may have installed them in the meantime.
+  // If host features were missing last time, check the machine again, because the user may have installed
+  // them in the meantime.
   const isStale = known?.usesHostPrograms === true && known.gaps.length > 0;
   const { driver, gaps = [] } =
     current === undefined || isStale ? await usableDriver(current?.driver ?? wanted.driver, choice) : current;

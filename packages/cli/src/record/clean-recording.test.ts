@@ -33,7 +33,10 @@ const ENCODERS: Readonly<Record<string, (text: string) => string>> = {
   zlib: (text) => deflateSync(text).toString('base64'),
 };
 
-/** Returns the decodings of `text` that a determined reader might try, including decompression. It shares no code with the cleaner. */
+/**
+ * Returns the decodings of `text` that a determined reader might try, including decompression. It shares no
+ * code with the cleaner.
+ */
 function decodingsOf(text: string): string[] {
   const attempt = <T>(decode: () => T): T[] => {
     try {
@@ -72,7 +75,10 @@ function canRecover(value: string, file: string): boolean {
   return false;
 }
 
-/** Builds a recording in which `value` appears only in an old version of a Secret. `copy` is planted in every part of the recording. */
+/**
+ * Builds a recording in which `value` appears only in an old version of a Secret. `copy` is planted in every
+ * part of the recording.
+ */
 function recordingWith(value: string, copy: string): Recording {
   const metadata = { name: 'a', namespace: 'default', annotations: { copy } };
   const objects = [

@@ -1,4 +1,7 @@
-/** Redacts secrets from the data that was read from a lab. All data passes through this module before it is written to a file. */
+/**
+ * Redacts secrets from the data that was read from a lab. All data passes through this module before it is
+ * written to a file.
+ */
 import { apiWords } from '@kubelab/api/vocabulary';
 import { Cleaner, type History, type Recording } from '@kubelab/inspect/recording';
 import { finishHistory } from './read-history.ts';
@@ -18,8 +21,8 @@ export function cleanerOf(
 }
 
 /**
- * Returns the recording with its secrets redacted. `secrets` contains versions of Secret objects, including versions that the recording
- * lacks. An entry is undefined if that version could not be read.
+ * Returns the recording with its secrets redacted. `secrets` contains versions of Secret objects, including
+ * versions that the recording lacks. An entry is undefined if that version could not be read.
  */
 export function cleanRecording(raw: Recording, secrets: readonly (object | undefined)[]): Recording {
   const { history, members, traces } = raw;
@@ -30,8 +33,8 @@ export function cleanRecording(raw: Recording, secrets: readonly (object | undef
       Math.round(atMs + admitMs + storeMs),
     ]),
   );
-  // List the fields explicitly, so that a new field in `Recording` causes a compile error. It must then be redacted here, or copied if it
-  // is harmless.
+  // List the fields explicitly, so that a new field in `Recording` causes a compile error. It must then be
+  // redacted here, or copied if it is harmless.
   return {
     lab: raw.lab,
     driver: raw.driver,

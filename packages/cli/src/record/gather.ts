@@ -1,4 +1,6 @@
-/** Collects a recording. The lab may be partly broken, so anything that cannot be read is listed as missing. */
+/**
+ * Collects a recording. The lab may be partly broken, so anything that cannot be read is listed as missing.
+ */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isMemberPod, type Pod } from '@kubelab/api';
@@ -28,8 +30,8 @@ const NO_TRACES: Recording['traces'] = { steps: [], missing: [], cursor: '' };
 /** The maximum number of placement tables that the scheduler keeps. */
 const TABLES_MAX = 1000;
 /**
- * How many placement tables to request at once. The scheduler returns them all in one ConfigMap, which has room for this many tables in a
- * 100-node cluster.
+ * How many placement tables to request at once. The scheduler returns them all in one ConfigMap, which has
+ * room for this many tables in a 100-node cluster.
  */
 const TABLES_AT_ONCE = 25;
 const ANSWER_MS = 30_000;
@@ -81,7 +83,8 @@ export async function gatherRecording(lab: OpenLab, hasLogs: boolean): Promise<R
     return [...new Map(own.map((version) => [idOf(version), version])).values()];
   };
 
-  // 3. Data that only running components have. API servers keep their traces in memory, so etcd is not needed.
+  // 3. Data that only running components have. API servers keep their traces in memory, so etcd is not
+  //    needed.
   const traces = await attempt('The traces', NO_TRACES, async () => {
     if (countUp('apiserver') === 0) throw new Error('no API server can be reached');
     return await inTime(readTraces(lab));
@@ -106,7 +109,8 @@ export async function gatherRecording(lab: OpenLab, hasLogs: boolean): Promise<R
     : [];
   if (!hasLogs) tell('All logs were left out on request.');
 
-  // 4. Redaction. The logs are newer than the history, so they may contain Secrets that are not in the history.
+  // 4. Redaction. The logs are newer than the history, so they may contain Secrets that are not in the
+  //    history.
   const latest = await withApi(() => presentSecrets(lab)).catch(harmless('the logs of pods are left out'));
   const knowsSecrets = latest !== undefined && isWhole;
   if (!knowsSecrets && ofPods.length > 0) tell(`The logs of pods are missing, because ${UNREAD_SECRETS}.`);
@@ -159,8 +163,8 @@ export async function presentSecrets(lab: OpenLab): Promise<object[]> {
 }
 
 /**
- * Returns the reason why the API is unavailable, or undefined if it responds. No request is sent if the members' states already show that
- * it is down.
+ * Returns the reason why the API is unavailable, or undefined if it responds. No request is sent if the
+ * members' states already show that it is down.
  */
 async function whyNoApi(lab: OpenLab, countUp: (kind: MemberKind) => number): Promise<string | undefined> {
   if (countUp('apiserver') === 0) return 'no API server can be reached';

@@ -1,4 +1,7 @@
-/** Describes the resource kinds in a recording and computes their table columns, because a recording has no API server to do that. Pure. */
+/**
+ * Describes the resource kinds in a recording and computes their table columns, because a recording has no
+ * API server to do that. Pure.
+ */
 import type { CustomResourceDefinition, KubeObject } from '@kubelab/api';
 import {
   ageOf,
@@ -16,12 +19,18 @@ export type Printer = Pick<TablePrinter<KubeObject>, 'columns' | 'cells'>;
 
 export type Place = Readonly<Record<'group' | 'resource' | 'key', string>>;
 
-/** The built-in kinds in their storage version. The group `events.k8s.io` is only another view of the core group's events. */
+/**
+ * The built-in kinds in their storage version. The group `events.k8s.io` is only another view of the core
+ * group's events.
+ */
 const STORED = everyResource
   .filter(({ isStored, group }) => isStored && group !== 'events.k8s.io')
   .sort((a, b) => compareVersions(a.version, b.version));
 
-/** Parses an etcd key into group, resource and object key. Returns undefined for the API servers' internal keys. */
+/**
+ * Parses an etcd key into group, resource and object key. Returns undefined for the API servers' internal
+ * keys.
+ */
 export function placeOf(storeKey: string): Place | undefined {
   const builtIn = STORED.find(
     ({ storagePrefix }) => storeKey.startsWith(storagePrefix) && storeKey[storagePrefix.length] === '/',
@@ -60,12 +69,15 @@ export function describeKind(
   return { kind: { group, version, resource, kind, isNamespaced, columns: printer.columns }, printer };
 }
 
-/** The text that a table printer shows for an age when the current time is NaN. `cellsOf` uses it to locate ages in cells. */
+/**
+ * The text that a table printer shows for an age when the current time is NaN. `cellsOf` uses it to locate
+ * ages in cells.
+ */
 const SOME_AGE = humanDuration(Number.NaN);
 
 /**
- * Returns the object's table row as of the time when the object was written. Each age in the row is replaced with the timestamp from which
- * it was computed.
+ * Returns the object's table row as of the time when the object was written. Each age in the row is replaced
+ * with the timestamp from which it was computed.
  */
 export function cellsOf(printer: Printer, object: KubeObject, nowMs: number): Cell[] {
   try {

@@ -8,10 +8,16 @@ import { invalidValue } from '../core/flag-values.ts';
 
 const BYTES_MIN = 500_000;
 const BYTES_MAX = 200_000_000;
-/** Words that users may mistake for subcommands, if they assume that a recording has to be started and stopped. */
+/**
+ * Words that users may mistake for subcommands, if they assume that a recording has to be started and
+ * stopped.
+ */
 const SUBCOMMANDS = /^(?:start|stop|begin|end|on|off|status|pause|resume)$/i;
 
-/** Parses a size into bytes. Accepts a Kubernetes quantity (`2M`, `2Mi`) or a common file size notation (`2MB`, `2 MiB`, `500kb`). */
+/**
+ * Parses a size into bytes. Accepts a Kubernetes quantity (`2M`, `2Mi`) or a common file size notation
+ * (`2MB`, `2 MiB`, `500kb`).
+ */
 export function parseSize(text: string): number {
   const [, number, unit = '', binary = ''] = /^([\d.]+) ?(?:([kmg])(i?))?b?$/i.exec(text.trim()) ?? [];
   const prefix = binary === '' && /k/i.test(unit) ? 'k' : unit.toUpperCase() + binary.toLowerCase();
@@ -21,7 +27,10 @@ export function parseSize(text: string): number {
   return bytes;
 }
 
-/** Throws a usage error unless `file` is a valid output path. Only an earlier recording or an empty file may be overwritten. */
+/**
+ * Throws a usage error unless `file` is a valid output path. Only an earlier recording or an empty file may
+ * be overwritten.
+ */
 export async function requireOutputFile(file: string): Promise<void> {
   const found = await stat(file).catch(expecting('ENOENT', 'ENOTDIR'));
   if (file === '') throw new UsageError('the file name is empty', 'specify a file name, such as run.html');

@@ -21,8 +21,8 @@ const REVISIONS_MAX = 200_000;
 const DECRYPTING_MS = 60_000;
 const DEFINITIONS = '/registry/apiextensions.k8s.io/customresourcedefinitions/';
 /**
- * The `apiVersion` and `kind` to add to every Secret. Redaction recognizes Secrets by these fields, and a value written directly to etcd
- * may lack them.
+ * The `apiVersion` and `kind` to add to every Secret. Redaction recognizes Secrets by these fields, and a
+ * value written directly to etcd may lack them.
  */
 export const SECRET_TYPE = { apiVersion: 'v1', kind: 'Secret' };
 
@@ -30,11 +30,17 @@ export interface HistoryOptions {
   /** Reads an API path. Rejects immediately if the API is unavailable. */
   readonly read: (path: string) => Promise<string>;
   readonly tell: (missing: string) => void;
-  /** Called for each version of a Secret, including those that the history drops. The argument is undefined if a version cannot be read. */
+  /**
+   * Called for each version of a Secret, including those that the history drops. The argument is undefined if
+   * a version cannot be read.
+   */
   readonly onSecret?: (secret: KubeObject | undefined) => void;
 }
 
-/** Reads the history of all objects from etcd. The returned versions are not redacted, and have no timestamps or table cells yet. */
+/**
+ * Reads the history of all objects from etcd. The returned versions are not redacted, and have no timestamps
+ * or table cells yet.
+ */
 export async function readHistory(
   store: StoreSource,
   { read, tell, onSecret }: HistoryOptions,
@@ -135,13 +141,18 @@ export async function readHistory(
   }
 }
 
-/** Returns the value as JSON, converted from protobuf if necessary, or undefined if the value is encrypted. */
+/**
+ * Returns the value as JSON, converted from protobuf if necessary, or undefined if the value is encrypted.
+ */
 function plainTextOf({ value, modRevision }: KeyValue): string | undefined {
   if (textOf(value.subarray(0, 8)) === 'k8s:enc:') return undefined;
   return textOf(inOwnForm({ key: '', value, modRevision }).value);
 }
 
-/** Redacts the objects, and adds a timestamp and table cells to each version. `knownMs` holds the exact times of some revisions. */
+/**
+ * Redacts the objects, and adds a timestamp and table cells to each version. `knownMs` holds the exact times
+ * of some revisions.
+ */
 export function finishHistory(
   history: History,
   cleaner: Cleaner,
@@ -175,7 +186,10 @@ export function finishHistory(
 /** A timestamp that is more than this far in the future is ignored, on the assumption that a user set it. */
 const CLOCKS_DIFFER_MS = 60_000;
 
-/** Returns the timestamps in an object. They give a lower bound for the time of the write, which etcd does not store. */
+/**
+ * Returns the timestamps in an object. They give a lower bound for the time of the write, which etcd does not
+ * store.
+ */
 function timesOfWrite(object: KubeObject | undefined): number[] {
   const { creationTimestamp, managedFields = [], namespace } = object?.metadata ?? {};
   const renewed = namespace === 'kube-node-lease' ? (object as Lease).spec?.renewTime : undefined;

@@ -15,8 +15,8 @@ export interface LogOptions {
 }
 
 /**
- * The size limit for one log. In addition, `ALL_CHARACTERS_MAX` is divided equally among the component logs. The pod logs share a separate
- * budget of the same size.
+ * The size limit for one log. In addition, `ALL_CHARACTERS_MAX` is divided equally among the component logs.
+ * The pod logs share a separate budget of the same size.
  */
 const LOG_CHARACTERS_MAX = 1_000_000;
 const ALL_CHARACTERS_MAX = 50_000_000;
@@ -63,7 +63,10 @@ function outputOf(
   });
 }
 
-/** Reads the logs of these pods, and of pods that their nodes have already removed. All runs of a container are joined into one log. */
+/**
+ * Reads the logs of these pods, and of pods that their nodes have already removed. All runs of a container
+ * are joined into one log.
+ */
 export async function podLogs(
   pods: readonly Pod[],
   nodes: readonly { readonly name: string; readonly isUp: boolean; readonly keepsLogs: boolean }[],
@@ -129,8 +132,9 @@ export async function podLogs(
   });
   for (const [why, names] of unread)
     tell(`The logs of ${someOf(names, NAMES_MAX)} are missing, because ${why}.`);
-  // Join the logs from all runs of each container. Each log starts with a timestamp, so sorting puts them in order. Remove duplicates,
-  // because the log of the last run is read twice while a container is waiting to restart.
+  // Join the logs from all runs of each container. Each log starts with a timestamp, so sorting puts them in
+  // order. Remove duplicates, because the log of the last run is read twice while a container is waiting to
+  // restart.
   const logs = [...runs].map(([name, texts]) => ({ name, text: [...new Set(texts)].sort().join('') }));
   const long = [...runs].flatMap(([name, texts]) =>
     texts.some((text) => text.split('\n').length > LINES_MAX) ? [name] : [],

@@ -1,4 +1,7 @@
-/** Reads the history that etcd still retains, from a running member (with or without a quorum) or else from a member's data files. */
+/**
+ * Reads the history that etcd still retains, from a running member (with or without a quorum) or else from a
+ * member's data files.
+ */
 import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,7 +18,9 @@ export interface StoreSource extends Disposable {
   /** The oldest revision that is not compacted, and the newest. */
   readonly first: number;
   readonly last: number;
-  /** A warning that explains why the source may lack the newest writes, or why no other source is available. */
+  /**
+   * A warning that explains why the source may lack the newest writes, or why no other source is available.
+   */
   readonly caveat?: string | undefined;
   keysAt(revision: number): Promise<readonly KeyValue[]>;
   /** Yields the writes after this revision, at least up to `last`. A deletion has version 0. */
@@ -37,8 +42,8 @@ interface Watched {
 }
 
 /**
- * Opens etcd's history through a running member. If no member responds, reads a member's data files instead. `isUp` reports whether a
- * member is running and reachable.
+ * Opens etcd's history through a running member. If no member responds, reads a member's data files instead.
+ * `isUp` reports whether a member is running and reachable.
  */
 export async function openStore(lab: OpenLab, isUp: (member: MemberPlan) => boolean): Promise<StoreSource> {
   const members = membersOf(lab.plan, 'etcd');
@@ -94,7 +99,8 @@ async function ofRunning(lab: DriverLab, urls: readonly string[]): Promise<Store
       for await (const { events = [], canceled, fragment } of watchFrom(store, url, revision + 1)) {
         if (canceled) throw new Error('etcd was compacted while it was being read');
         for (const { kv } of events) yield decoded(kv);
-        // Stop at revision `last`. Every revision writes at least one key, so a watch on all keys always reaches it.
+        // Stop at revision `last`. Every revision writes at least one key, so a watch on all keys always
+        // reaches it.
         if (!fragment && Number(events.at(-1)?.kv.mod_revision) >= last) return;
       }
       throw new Error('the watch has ended');
@@ -109,8 +115,8 @@ function watchFrom(store: StoreGateway, url: string, revision: number): AsyncGen
 }
 
 /**
- * Finds the oldest revision that has not been compacted. It tries to watch from revision 1, because etcd only reports its compact revision
- * when it rejects a watch.
+ * Finds the oldest revision that has not been compacted. It tries to watch from revision 1, because etcd only
+ * reports its compact revision when it rejects a watch.
  */
 async function oldestRevision(store: StoreGateway, url: string, last: number): Promise<number> {
   if (last <= 1) return 1;

@@ -27,7 +27,10 @@ export interface LabStatus extends WatchFields {
   readonly name: string;
   readonly driver: string;
   readonly members: readonly MemberReport[];
-  /** A full disk or etcd, expiring certificates, and the errors that etcd members report. Only present if there are any. */
+  /**
+   * A full disk or etcd, expiring certificates, and the errors that etcd members report. Only present if
+   * there are any.
+   */
   readonly problems?: readonly string[];
   /** Only present while a busy machine makes the cluster wait longer before it marks a node as NotReady. */
   readonly longerGracePeriods?: readonly LongerGracePeriod[];
@@ -77,7 +80,10 @@ const ELECTION_MS = 2000;
 /** The error of a request that got no response starts with the server's URL. */
 const UNREACHABLE = /^(grpcs?|https?):/;
 
-/** Gathers the lab's status from the driver, each etcd member and the API. Sources that do not respond are left out. */
+/**
+ * Gathers the lab's status from the driver, each etcd member and the API. Sources that do not respond are
+ * left out.
+ */
 export async function gatherView(lab: OpenLab, check = checkWatches): Promise<LabView> {
   const disk = fullDisk(lab).catch(errorMessage);
   const expiry = await expiryProblem(lab).catch(errorMessage);
@@ -197,7 +203,8 @@ function reportNode(plan: LabPlan, node: Node, pods: readonly Pod[]): NodeReport
 function cniNote(plan: LabPlan, node: Node): string | undefined {
   if (lacksCniPlugin(node.status?.conditions)) return 'no CNI plugin is installed';
   const [plugin] = cniPluginsOf(node);
-  // In a kind cluster, only kindnet's pods enforce policies for kubelab, and a cluster with another plugin has none.
+  // In a kind cluster, only kindnet's pods enforce policies for kubelab, and a cluster with another plugin
+  // has none.
   const enforcer = otherEnforcerOf(node) ?? (hasKindObjects(plan) ? undefined : 'kubelab');
   const policies =
     enforcer === undefined ? 'NetworkPolicies are not enforced' : `${enforcer} enforces NetworkPolicies`;

@@ -9,8 +9,8 @@ const TAIL = { bytes: 32 * 1024, lines: 200 };
 const ANSWER_MS = 10_000;
 
 /**
- * Returns at least the lines that a running member has logged since `fromMs`. For a node, that includes its add-on pods.
- * Needs neither the API nor the member's cooperation. Rejects if the log cannot be read.
+ * Returns at least the lines that a running member has logged since `fromMs`. For a node, that includes its
+ * add-on pods. Needs neither the API nor the member's cooperation. Rejects if the log cannot be read.
  */
 export async function recentLog(
   lab: OpenLab,

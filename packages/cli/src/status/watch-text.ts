@@ -13,7 +13,10 @@ export function watchLines({ failing, unread }: WatchReport, lab: DriverLab): st
   ];
 }
 
-/** Adds the report to an answer of `why`, which is based on objects that a failing component may not have updated. */
+/**
+ * Adds the report to an answer of `why`, which is based on objects that a failing component may not have
+ * updated.
+ */
 export function withWatches(answer: string, isJson: boolean, report: WatchReport, lab: DriverLab): string {
   const lines = watchLines(report, lab);
   if (lines.length === 0) return answer;

@@ -13,13 +13,16 @@ export interface WatchFields {
   readonly uncheckedWatches?: readonly string[];
 }
 
-/** The members that watch the API. A node's log covers its kubelet, kube-proxy, DNS and ingress controller. */
+/**
+ * The members that watch the API. A node's log covers its kubelet, kube-proxy, DNS and ingress controller.
+ */
 const WATCHING: readonly MemberKind[] = ['scheduler', 'controller-manager', 'node', 'dashboard'];
 const AT_ONCE = 16;
 
 /**
- * Finds the components whose watches keep failing. Members that are stopped, paused or cut off are skipped, because
- * their state already explains that. So are upstream's programs, whose logs have another format. Never rejects.
+ * Finds the components whose watches keep failing. Members that are stopped, paused or cut off are skipped,
+ * because their state already explains that. So are upstream's programs, whose logs have another format.
+ * Never rejects.
  */
 export async function checkWatches(
   lab: OpenLab,

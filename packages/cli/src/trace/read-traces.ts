@@ -9,7 +9,10 @@ import { localDashboardUrl } from '../cluster/dashboard-url.ts';
 const ENTER_MS = 5000;
 const ANSWER_MS = 20_000;
 
-/** Reads the lab's traces. The dashboard collects them, because with some drivers the host cannot reach each API server. */
+/**
+ * Reads the lab's traces. The dashboard collects them, because with some drivers the host cannot reach each
+ * API server.
+ */
 export async function readTraces(lab: DriverLab): Promise<TraceData> {
   const nothing = {
     steps: [],

@@ -1,4 +1,7 @@
-/** Sends a trace to a receiver, following the OTLP/HTTP specification. Error messages never contain credentials. */
+/**
+ * Sends a trace to a receiver, following the OTLP/HTTP specification. Error messages never contain
+ * credentials.
+ */
 import { unescape as percentDecoded } from 'node:querystring';
 import { setTimeout as delay } from 'node:timers/promises';
 import { attempt, errorMessage } from '@kubelab/component-base';

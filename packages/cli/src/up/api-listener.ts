@@ -16,7 +16,8 @@ export function apiListener(address: string | undefined): ApiListener | undefine
   );
   const own = all.filter(({ name }) => !INNER.test(name)).map((each) => each.address);
   if (address === ANY) return own.length > 0 ? { address, names: own } : apiListener('127.0.0.1');
-  // Accept any local address, even a container engine's bridge address. Listening there makes the API reachable from containers.
+  // Accept any local address, even a container engine's bridge address. Listening there makes the API
+  // reachable from containers.
   if (all.some((each) => each.address === address)) return { address, names: [address] };
   throw new UsageError(
     `"${address}" is not an IPv4 address of this machine`,

@@ -11,12 +11,18 @@ const OUTPUT_CHARS_MAX = 20_000;
 /** Without a terminal, a dot is printed each time the progress advances by this many percent. */
 const DOT_PERCENT = 5;
 
-/** Returns the packages to install. Since Debian 13, the Docker client is a separate package that docker.io only recommends. */
+/**
+ * Returns the packages to install. Since Debian 13, the Docker client is a separate package that docker.io
+ * only recommends.
+ */
 export function packagesFor(clientPackage: string | undefined): readonly string[] {
   return clientPackage === undefined ? PACKAGES : [...PACKAGES, 'docker-cli'];
 }
 
-/** Installs the packages that provide the missing tools, if apt is available. On a terminal it asks first, unless `mayInstall` is set. */
+/**
+ * Installs the packages that provide the missing tools, if apt is available. On a terminal it asks first,
+ * unless `mayInstall` is set.
+ */
 export async function offerPackages(
   { mayInstall, report }: { readonly mayInstall: boolean; readonly report: Reporter },
   missing: readonly string[],
@@ -33,8 +39,8 @@ export async function offerPackages(
 }
 
 /**
- * Installs the packages that nodes need, or the packages in `others` if it is given. Shows a single progress line, and prints apt's output
- * only on failure.
+ * Installs the packages that nodes need, or the packages in `others` if it is given. Shows a single progress
+ * line, and prints apt's output only on failure.
  */
 export async function installPackages(out: Output, others?: readonly string[]): Promise<void> {
   const title = `Installing ${(others ?? PACKAGES).join(' ')} `;
@@ -63,7 +69,10 @@ export async function installPackages(out: Output, others?: readonly string[]): 
     );
 }
 
-/** Runs apt-get, which writes progress lines such as `pmstatus:runc:62.5:Configuring runc` to file descriptor 3. */
+/**
+ * Runs apt-get, which writes progress lines such as `pmstatus:runc:62.5:Configuring runc` to file
+ * descriptor 3.
+ */
 async function apt(words: readonly string[], progress: (phase: string, share: number) => void) {
   const child = spawn('apt-get', ['-q', '-o', 'APT::Status-Fd=3', ...words], {
     // RUNLEVEL=1 keeps the Docker service from starting, because each node runs its own engine.

@@ -88,7 +88,10 @@ function chooseNetns(why: string, gaps: readonly Gap[], tell: Reporter['info']):
   return { driver: 'netns', gaps };
 }
 
-/** Returns the requested driver after checking that it works on this machine. If none was requested, returns the first one that works. */
+/**
+ * Returns the requested driver after checking that it works on this machine. If none was requested, returns
+ * the first one that works.
+ */
 export async function usableDriver(wanted: DriverName | undefined, choice: Choice): Promise<ChosenDriver> {
   const chosen =
     wanted === undefined
@@ -99,7 +102,10 @@ export async function usableDriver(wanted: DriverName | undefined, choice: Choic
   return chosen;
 }
 
-/** Throws unless the user accepts nodes that ignore memory limits. A pod that Kubernetes kills would run there. */
+/**
+ * Throws unless the user accepts nodes that ignore memory limits. A pod that Kubernetes kills would run
+ * there.
+ */
 export async function requireLimits(gaps: readonly Gap[], report: Reporter): Promise<void> {
   const gap = gaps.find(({ feature }) => feature === 'cgroups' || feature === 'memory');
   if (gap === undefined || process.env.KUBELAB_NO_LIMITS === '1') return;
@@ -113,8 +119,8 @@ export async function requireLimits(gaps: readonly Gap[], report: Reporter): Pro
 }
 
 /**
- * Checks that the driver works on this machine, and throws with the reason if it does not. Returns the kernel features that the lab's nodes
- * will lack. Call this before writing any of the lab's files.
+ * Checks that the driver works on this machine, and throws with the reason if it does not. Returns the kernel
+ * features that the lab's nodes will lack. Call this before writing any of the lab's files.
  */
 export async function requireDriver(driver: DriverName, choice: Choice): Promise<readonly Gap[]> {
   if (driver === 'docker') {

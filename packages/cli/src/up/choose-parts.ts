@@ -40,8 +40,9 @@ type Wanted = Pick<
 const ANSWER_MS = 60_000;
 
 /**
- * Chooses the control plane's programs and their flags. The flags of `kubelab up` override the configuration file, which overrides the
- * existing lab's settings. Throws a usage error for every problem that can be detected before the lab is changed.
+ * Chooses the control plane's programs and their flags. The flags of `kubelab up` override the configuration
+ * file, which overrides the existing lab's settings. Throws a usage error for every problem that can be
+ * detected before the lab is changed.
  */
 export async function chooseParts(
   flags: UpFlags,
@@ -113,7 +114,10 @@ function requireGateEffects(gates: readonly string[], warn: (line: string) => vo
   for (const notice of found().notices) warn(`warning: ${notice}`);
 }
 
-/** Checks the files that component flags refer to. Otherwise a missing file would be mounted as a new, empty folder. */
+/**
+ * Checks the files that component flags refer to. Otherwise a missing file would be mounted as a new, empty
+ * folder.
+ */
 function requireFiles({ extraArgs, componentMounts }: PartChoices, { controlPlanePods }: Wanted): void {
   if (componentMounts !== undefined && controlPlanePods === true)
     throw new UsageError(
@@ -136,8 +140,9 @@ function unlessEmpty<T extends object>(value: T): T | undefined {
 }
 
 /**
- * Throws a usage error if the primary IP family is IPv6. kube-apiserver can listen on only one address, but it would need two: an IPv4
- * address for the load balancer, and an IPv6 address for pods, which use the primary family.
+ * Throws a usage error if the primary IP family is IPv6. kube-apiserver can listen on only one address, but
+ * it would need two: an IPv4 address for the load balancer, and an IPv6 address for pods, which use the
+ * primary family.
  */
 function requireIpv4First({ ipFamily, network }: Wanted, current: LabPlan | undefined): void {
   const { serviceCidr } = current ?? labNetworks(ipFamily ?? 'ipv4', network);
@@ -160,8 +165,8 @@ function requireSameStore(current: LabPlan, isEtcd: boolean, store: OutsideStore
 }
 
 /**
- * Returns the path of a component's upstream binary. If `folder` is given, the binary must be there. Otherwise the lab's current binary
- * (`had`) is reused, or PATH is searched if there is none.
+ * Returns the path of a component's upstream binary. If `folder` is given, the binary must be there.
+ * Otherwise the lab's current binary (`had`) is reused, or PATH is searched if there is none.
  */
 export async function programFor(
   part: Part,
@@ -212,7 +217,10 @@ function storeOf(flags: UpFlags, config: LabConfig): OutsideStore | undefined {
   return { urls, ...files };
 }
 
-/** Returns each component's extra flags. New flags replace all of the component's old flags, and the value `none` clears them. */
+/**
+ * Returns each component's extra flags. New flags replace all of the component's old flags, and the value
+ * `none` clears them.
+ */
 function argsOf(flags: UpFlags, config: LabConfig, had: PartArgs = {}): PartArgs {
   return Object.fromEntries(
     PARTS.flatMap((part) => {
@@ -231,8 +239,9 @@ function argsOf(flags: UpFlags, config: LabConfig, had: PartArgs = {}): PartArgs
 }
 
 /**
- * Validates a component's extra flags. An upstream binary is run with these flags plus `--version`, which works because it parses all flags
- * before it prints its version. That run also shows that the binary works on this machine.
+ * Validates a component's extra flags. An upstream binary is run with these flags plus `--version`, which
+ * works because it parses all flags before it prints its version. That run also shows that the binary works
+ * on this machine.
  */
 async function checkArgs(
   part: Part,
@@ -263,7 +272,10 @@ async function checkArgs(
   return undefined;
 }
 
-/** The etcd key range in which each running API server keeps a key. The key expires soon after its server exits. */
+/**
+ * The etcd key range in which each running API server keeps a key. The key expires soon after its server
+ * exits.
+ */
 const API_SERVERS = {
   key: Buffer.from('/registry/masterleases/'),
   rangeEnd: Buffer.from('/registry/masterleases0'),

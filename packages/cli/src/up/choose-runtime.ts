@@ -8,8 +8,9 @@ import { requireCompatible } from './compatibility.ts';
 const CONTAINERD = ['containerd', 'containerd-shim-runc-v2', 'ctr'];
 
 /**
- * Chooses the default container runtime for a new lab. The netns driver prefers containerd, which starts pods faster and uses less memory,
- * and falls back to Docker. For other drivers it returns undefined, which selects the driver's default.
+ * Chooses the default container runtime for a new lab. The netns driver prefers containerd, which starts pods
+ * faster and uses less memory, and falls back to Docker. For other drivers it returns undefined, which
+ * selects the driver's default.
  */
 export async function chooseRuntime(
   driver: DriverName,
@@ -23,7 +24,10 @@ export async function chooseRuntime(
   return 'docker';
 }
 
-/** Throws unless CRI-O is usable. kubelab does not install CRI-O, so CRI-O requires a driver whose nodes run the host's binaries. */
+/**
+ * Throws unless CRI-O is usable. kubelab does not install CRI-O, so CRI-O requires a driver whose nodes run
+ * the host's binaries.
+ */
 export async function requireCrio(
   driver: DriverName,
   missing: (names: readonly string[]) => Promise<readonly string[]> = missingTools,

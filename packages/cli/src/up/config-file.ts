@@ -9,7 +9,10 @@ import type { LabConfig, NodeMount } from '@kubelab/lab/plan';
 export const FILE_BYTES_MAX = 1 << 20;
 const NO_CONFIG: LabConfig = { notices: [] };
 
-/** Reads a lab's configuration file. Relative paths are resolved against the file's folder, or, for a kind file, the working directory. */
+/**
+ * Reads a lab's configuration file. Relative paths are resolved against the file's folder, or, for a kind
+ * file, the working directory.
+ */
 export async function readConfigFile(path: string | undefined): Promise<LabConfig> {
   if (path === undefined) return NO_CONFIG;
   const text = await readText(path, FILE_BYTES_MAX).catch((error: NodeJS.ErrnoException) => {
@@ -20,7 +23,8 @@ export async function readConfigFile(path: string | undefined): Promise<LabConfi
 }
 
 /**
- * Reads the files in `folder` whose names match `wanted`. A missing folder counts as empty, because it would be mounted as an empty folder.
+ * Reads the files in `folder` whose names match `wanted`. A missing folder counts as empty, because it would
+ * be mounted as an empty folder.
  */
 function readFolder(folder: string, wanted: RegExp): Record<string, string> {
   const names = statSync(folder, { throwIfNoEntry: false })
@@ -31,7 +35,10 @@ function readFolder(folder: string, wanted: RegExp): Record<string, string> {
   );
 }
 
-/** kind and k3d read their files into Go structs, where an empty string is not set. kind's nested fields allow for that. */
+/**
+ * kind and k3d read their files into Go structs, where an empty string is not set. kind's nested fields allow
+ * for that.
+ */
 async function withoutUnset(file: unknown): Promise<unknown> {
   const { withoutEmpty } = await import('@kubelab/api/config-file');
   const { name, ...rest } = (file ?? {}) as { kind?: unknown; name?: unknown };
@@ -80,7 +87,10 @@ export async function configOfText(text: string, path: string): Promise<LabConfi
   };
 }
 
-/** Expands `~`. Rejects other shell or Windows path syntax, because kubelab would create a folder with that literal name. */
+/**
+ * Expands `~`. Rejects other shell or Windows path syntax, because kubelab would create a folder with that
+ * literal name.
+ */
 function expandHome(file: string, source: string): string {
   if (/^~(\/|$)/.test(file)) return join(homedir(), file.slice(1));
   if (!/^([~$]|%\w+%|[a-z]:\\)/i.test(file)) return file;

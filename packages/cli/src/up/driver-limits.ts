@@ -13,12 +13,15 @@ import {
 import type { Tell } from '../core/notices.ts';
 
 /**
- * The maximum number of ports that each get their own warning. Above that, one warning covers all ports, because some configuration files
- * map the whole NodePort range.
+ * The maximum number of ports that each get their own warning. Above that, one warning covers all ports,
+ * because some configuration files map the whole NodePort range.
  */
 const PORT_NOTICES_MAX = 5;
 
-/** Rejects the settings that the driver cannot apply, and returns the configuration without the irrelevant ones. */
+/**
+ * Rejects the settings that the driver cannot apply, and returns the configuration without the irrelevant
+ * ones.
+ */
 export function withinDriverLimits(config: LabConfig, driver: DriverCapabilities, tell: Tell): LabConfig {
   if (!driver.hasContainers) return forHollowNodes(config, tell);
 
@@ -60,7 +63,8 @@ function mountProblem({ hostPath, containerPath }: NodeMount, { needsEngine }: D
   if (RUNTIME_FILES.some((file) => isWithin(path, file) || isWithin(file, path)))
     return "the node's own container runtime uses this path";
 
-  // If the node is a container, mounting a parent folder is safe, because the node's own folders are mounted on top.
+  // If the node is a container, mounting a parent folder is safe, because the node's own folders are mounted
+  // on top.
   if (holdsNodeState(containerPath) && !(needsEngine && isWithin('/var/lib', containerPath)))
     return "the node would delete the host's files among the files of its pods";
 
@@ -87,8 +91,8 @@ function forHollowNodes(config: LabConfig, tell: Tell): LabConfig {
   }
   if (config.proxyMode !== undefined) ignore('the kube-proxy mode', 'network');
   if (config.registries !== undefined) ignore('the registry configuration', 'container runtime');
-  // Ignore etcd flags that contain `MEMBER_ADDRESS`. All lab processes share the loopback interface, so a fixed port would collide with
-  // other etcd members and other labs.
+  // Ignore etcd flags that contain `MEMBER_ADDRESS`. All lab processes share the loopback interface, so a
+  // fixed port would collide with other etcd members and other labs.
   const etcd = Object.entries(extraArgs.etcd ?? {});
   const own = etcd.filter(([, value]) => value.includes(MEMBER_ADDRESS));
   for (const [flag] of own) ignore(`--${flag} of etcd`, 'network');

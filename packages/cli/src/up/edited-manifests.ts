@@ -2,7 +2,10 @@ import { UsageError } from '@kubelab/component-base';
 import { editedManifest, type OpenLab } from '@kubelab/lab';
 import { desiredState, type LabPlan, planRestarts } from '@kubelab/lab/plan';
 
-/** Throws a usage error if the plan changes a flag in a manifest that the user has edited, because `up` keeps such a file. */
+/**
+ * Throws a usage error if the plan changes a flag in a manifest that the user has edited, because `up` keeps
+ * such a file.
+ */
 export async function requireOwnManifests(lab: OpenLab, plan: LabPlan): Promise<void> {
   const before = new Map(lab.plan.members.map((member) => [member.name, desiredState(lab.plan, member)]));
   for (const { member, changes } of planRestarts(plan, before)) {

@@ -8,9 +8,12 @@ import { gatherFacts } from '../doctor/gather.ts';
 
 const LINES_SHOWN = 12;
 
-/** Explains a failed start by showing the end of the failed member's log and the problems that `doctor` finds. */
+/**
+ * Explains a failed start by showing the end of the failed member's log and the problems that `doctor` finds.
+ */
 export async function explainFailure(lab: OpenLab, failing: FailingMembers): Promise<string> {
-  // Ignore errors from these diagnostics. They can fail for the same reason as the startup, and must not hide the original error.
+  // Ignore errors from these diagnostics. They can fail for the same reason as the startup, and must not hide
+  // the original error.
   const parts = await Promise.allSettled([memberLines(lab, failing), machineRows(lab)]);
   return parts.map((part) => (part.status === 'fulfilled' ? part.value : '')).join('');
 }

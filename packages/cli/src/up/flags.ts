@@ -13,7 +13,10 @@ type SettingFlags = {
   };
 };
 
-/** These flags have no defaults, so that the configuration file and an existing lab can supply the values that the user does not give. */
+/**
+ * These flags have no defaults, so that the configuration file and an existing lab can supply the values that
+ * the user does not give.
+ */
 const settingFlags = Object.fromEntries<object>(
   SETTING_LIST.flatMap(({ flag, type = 'string', values, description }) =>
     flag === undefined

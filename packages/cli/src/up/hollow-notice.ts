@@ -6,14 +6,20 @@ import { nameFlag } from '../core/text.ts';
 
 const RULE = '!'.repeat(100);
 
-/** Formats a prominent warning about hollow nodes, because a lab with hollow nodes looks like a working cluster. */
+/**
+ * Formats a prominent warning about hollow nodes, because a lab with hollow nodes looks like a working
+ * cluster.
+ */
 export function hollowAlarm(lines: readonly string[]): string {
   const alarm =
     'THE NODES ARE HOLLOW: pods are shown as Running, but no container runs and nothing responds.';
   return [RULE, ...[alarm, ...lines].map((line) => `!!  ${line}`), RULE].join('\n');
 }
 
-/** Returns the warning to print at the end of the output if the lab fell back to hollow nodes, and an empty string otherwise. */
+/**
+ * Returns the warning to print at the end of the output if the lab fell back to hollow nodes, and an empty
+ * string otherwise.
+ */
 export async function hollowNotice(plan: LabPlan): Promise<string> {
   if (plan.isFallback !== true) return '';
   const name = nameFlag(plan);

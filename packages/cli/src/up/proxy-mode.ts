@@ -10,7 +10,10 @@ import type { Choice } from './choose-driver.ts';
 import type { UpFlags } from './flags.ts';
 import { requireValid, settingsOfFlags } from './setting-values.ts';
 
-/** Merges the kube-proxy flags of `up` with the lab's current options. Flags take precedence. Throws usage errors. */
+/**
+ * Merges the kube-proxy flags of `up` with the lab's current options. Flags take precedence. Throws usage
+ * errors.
+ */
 export function proxyChoice(flags: UpFlags, current: PassedSettings | undefined): PassedSettings {
   const given = kubeProxyOptionsOf(settingsOfFlags(flags));
   for (const name of Object.keys(given)) requireValid(name as keyof PassedSettings, given);
@@ -20,7 +23,9 @@ export function proxyChoice(flags: UpFlags, current: PassedSettings | undefined)
   return options;
 }
 
-/** Checks that this machine supports the kube-proxy mode, and installs ipvsadm if the netns driver needs it. */
+/**
+ * Checks that this machine supports the kube-proxy mode, and installs ipvsadm if the netns driver needs it.
+ */
 export async function requireProxyMode(
   { driver, proxyMode, kindCluster }: Pick<LabPlan, 'driver' | 'proxyMode' | 'kindCluster'>,
   choice: Choice,
@@ -32,7 +37,8 @@ export async function requireProxyMode(
     return choice.report.info('Hollow nodes have no kube-proxy, so its mode has no effect.');
   if (proxyMode !== 'ipvs') return;
   const engine = needsEngine ? await findEngine() : undefined;
-  // The kernel of the engine's virtual machine cannot be inspected from here, so kube-proxy itself has to report what is missing.
+  // The kernel of the engine's virtual machine cannot be inspected from here, so kube-proxy itself has to
+  // report what is missing.
   if (engine?.state === 'running' && !engine.isHere) return;
   const workaround =
     kindCluster === undefined
@@ -46,7 +52,10 @@ export async function requireProxyMode(
   if (await lacksTool()) throw new Error(`ipvs mode needs ipvsadm, which is not installed; ${workaround}`);
 }
 
-/** Reports whether IPVS is loaded or available as a module. The kernel loads the module when a node first uses IPVS. */
+/**
+ * Reports whether IPVS is loaded or available as a module. The kernel loads the module when a node first uses
+ * IPVS.
+ */
 export async function kernelHasIpvs(): Promise<boolean> {
   return (
     existsSync('/proc/net/ip_vs') ||

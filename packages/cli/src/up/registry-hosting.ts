@@ -14,7 +14,10 @@ interface Found {
   readonly data?: Readonly<Record<string, string>>;
 }
 
-/** Creates or updates the ConfigMap, unless the user has put another registry there. Scripts for kind write their own. */
+/**
+ * Creates or updates the ConfigMap, unless the user has put another registry there. Scripts for kind write
+ * their own.
+ */
 export async function advertiseRegistry(lab: DriverLab): Promise<void> {
   const port = membersOf(lab.plan, 'images')[0]?.published.registry;
   if (port === undefined || !describeLab(lab.plan).hasContainers || hasKindObjects(lab.plan)) return;

@@ -4,8 +4,9 @@ import { LabFolder } from '@kubelab/lab';
 import { FILE_BYTES_MAX } from './config-file.ts';
 
 /**
- * If the lab already exists, adds a hint to a configuration error on how to start the lab without the configuration file. An earlier
- * version of kubelab may have accepted this file and created the lab. `labName` maps the name in the file to the lab's name.
+ * If the lab already exists, adds a hint to a configuration error on how to start the lab without the
+ * configuration file. An earlier version of kubelab may have accepted this file and created the lab.
+ * `labName` maps the name in the file to the lab's name.
  */
 export async function withStartHint(
   error: unknown,

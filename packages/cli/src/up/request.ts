@@ -34,8 +34,8 @@ const DEFAULTS = Object.fromEntries(
 ) as Pick<LabRequest, 'timings' | 'nodes' | 'etcd' | 'apiservers' | 'nodeCpu' | 'nodeMemory'>;
 
 /**
- * Merges the settings for a lab. In order of precedence they come from the flags, the file, the existing lab and the defaults. Throws usage
- * errors.
+ * Merges the settings for a lab. In order of precedence they come from the flags, the file, the existing lab
+ * and the defaults. Throws usage errors.
  */
 export function requestOf(
   name: string,
@@ -134,13 +134,19 @@ export function unusualDefaults(flags: UpFlags, config: LabConfig): string[] {
   ];
 }
 
-/** Returns the single values from the flags and the file. kube-proxy's options depend on the driver, so `proxy-mode.ts` adds them later. */
+/**
+ * Returns the single values from the flags and the file. kube-proxy's options depend on the driver, so
+ * `proxy-mode.ts` adds them later.
+ */
 function givenSettings(flags: UpFlags, config: LabConfig): Defined<SettingValues> {
   const isWanted = ({ isCompound, passTo }: Setting) => !isCompound && passTo?.component !== 'kube-proxy';
   return pickSettings({ ...config, nodes: config.nodes?.length, ...settingsOfFlags(flags) }, isWanted);
 }
 
-/** Returns the settings that a lab was created with, and its size. The changeable settings stay in the plan unless they are given. */
+/**
+ * Returns the settings that a lab was created with, and its size. The changeable settings stay in the plan
+ * unless they are given.
+ */
 function existingSettings(plan: LabPlan): Defined<SettingValues> {
   return {
     ...pickSettings(plan, (setting) => !isChangeable(setting)),
@@ -152,8 +158,8 @@ function existingSettings(plan: LabPlan): Defined<SettingValues> {
 }
 
 /**
- * Merges the feature gates or API versions from the configuration file with those from the flags. The flags take precedence. Returns
- * undefined if neither sets any, which leaves the current setting unchanged.
+ * Merges the feature gates or API versions from the configuration file with those from the flags. The flags
+ * take precedence. Returns undefined if neither sets any, which leaves the current setting unchanged.
  */
 function switches(
   file: readonly string[] | undefined,
@@ -164,8 +170,8 @@ function switches(
 }
 
 /**
- * Throws a usage error if the lab has too many nodes for a driver that runs containers. kubelab does not switch to hollow nodes
- * automatically in this case.
+ * Throws a usage error if the lab has too many nodes for a driver that runs containers. kubelab does not
+ * switch to hollow nodes automatically in this case.
  */
 export function requireRoom({ driver, nodes }: ReturnType<typeof requestOf>): void {
   if (driver === 'hollow' || nodes <= NODES_MAX) return;
@@ -183,7 +189,8 @@ export function requireHosts(
   current: LabPlan | undefined,
 ): void {
   if (controlPlanePods !== true) return;
-  // Reject a request to add API servers, because a container's host names and mounts are fixed when it is created.
+  // Reject a request to add API servers, because a container's host names and mounts are fixed when it is
+  // created.
   if (driver === 'docker' && current !== undefined && apiservers > membersOf(current, 'apiserver').length)
     throw new UsageError(
       `the control-plane nodes of lab "${current.name}" are containers, so API servers cannot be added`,

@@ -34,7 +34,10 @@ export function requireValid(name: keyof SettingValues, { [name]: value }: Setti
     throw invalidValue(flag, value, hint ?? `use an integer from ${range[0]} to ${range[1]}`);
 }
 
-/** Throws a usage error if the setting cannot change, and its given value differs from that of the existing lab. */
+/**
+ * Throws a usage error if the setting cannot change, and its given value differs from that of the existing
+ * lab.
+ */
 export function requireUnchanged(
   name: keyof SettingValues,
   lab: string,

@@ -1,7 +1,9 @@
 import { KUBERNETES_MINOR, UsageError } from '@kubelab/component-base';
 import { type Part, type PartArgs, PARTS } from '@kubelab/lab/plan';
 
-/** The oldest versions that are tested. Before 1.34, kube-apiserver lacks kinds that kubelab's components use. */
+/**
+ * The oldest versions that are tested. Before 1.34, kube-apiserver lacks kinds that kubelab's components use.
+ */
 const OLDEST = { kubernetes: 34, etcd: 5 };
 /** kube-apiserver needs watch progress requests, which etcd has had since 3.4. */
 const OLDEST_USABLE_ETCD = 4;
@@ -12,7 +14,10 @@ export interface ProgramVersion {
   readonly output: string;
 }
 
-/** Throws a usage error for an upstream program that is too old. Returns warnings about versions that may not work. */
+/**
+ * Throws a usage error for an upstream program that is too old. Returns warnings about versions that may not
+ * work.
+ */
 export function checkVersions(
   programs: Readonly<Partial<Record<Part, ProgramVersion>>>,
   args: PartArgs,

@@ -22,7 +22,10 @@ import { WorkQueue } from './work-queue.ts';
 /** The timeout for one reconcile call. After this time, the call's signal is aborted. */
 const PASS_TIMEOUT_MS = 60_000;
 
-/** Thrown by a reconcile call if a retry would fail again. The error is logged, and the key is not requeued until the object changes. */
+/**
+ * Thrown by a reconcile call if a retry would fail again. The error is logged, and the key is not requeued
+ * until the object changes.
+ */
 export class TerminalError extends Error {
   override name = 'TerminalError';
 }
@@ -31,16 +34,17 @@ export function terminal(message: string, cause?: unknown): TerminalError {
 }
 
 /**
- * Creates a controller with the standard work queue loop: get a key, reconcile it, then forget it, requeue it or back off. `spec.watch` is
- * called here, so that handlers are registered before the informers start. No key is processed before `run`.
+ * Creates a controller with the standard work queue loop: get a key, reconcile it, then forget it, requeue it
+ * or back off. `spec.watch` is called here, so that handlers are registered before the informers start. No
+ * key is processed before `run`.
  */
 export function createController(spec: ControllerSpec, deps: RuntimeDeps): Controller {
   const { clock } = deps;
   const log = deps.log.child({ controller: spec.name });
   const queue = new WorkQueue({ clock, metrics: deps.metrics, name: spec.name });
   /**
-   * For tracing: the writes that caused each key to be queued. `delayedFor` holds the writes behind each delayed requeue. Its entry for a
-   * key is only used if no newer write has queued that key.
+   * For tracing: the writes that caused each key to be queued. `delayedFor` holds the writes behind each
+   * delayed requeue. Its entry for a key is only used if no newer write has queued that key.
    */
   const queuedFor = new Map<ObjectKey, readonly Cause[]>();
   const delayedFor = new Map<ObjectKey, readonly Cause[]>();
@@ -99,15 +103,16 @@ export function createController(spec: ControllerSpec, deps: RuntimeDeps): Contr
       return undefined;
     } finally {
       context.end();
-      // Clear the trace causes. Timers and loops started by this reconcile call outlive it, and their writes must not inherit its causes.
+      // Clear the trace causes. Timers and loops started by this reconcile call outlive it, and their writes
+      // must not inherit its causes.
       origin.causes = NO_CAUSES;
     }
   }
 }
 
 /**
- * The context of one reconcile call. Its logger and abort signal are created lazily. Most calls have nothing to do, so creating these two
- * would cost more than the call itself.
+ * The context of one reconcile call. Its logger and abort signal are created lazily. Most calls have nothing
+ * to do, so creating these two would cost more than the call itself.
  */
 class PassContext implements ReconcileContext {
   readonly #key: ObjectKey;
@@ -138,7 +143,10 @@ class PassContext implements ReconcileContext {
   }
 }
 
-/** Starts the informers, waits for their caches to sync, and runs every controller until the signal is aborted. */
+/**
+ * Starts the informers, waits for their caches to sync, and runs every controller until the signal is
+ * aborted.
+ */
 export async function runControllers(
   controllers: readonly Controller[],
   informers: InformerFactory,

@@ -4,8 +4,8 @@ import type { ObjectKey } from '../types.ts';
 interface Expected {
   createCount: number;
   /**
-   * Keys or UIDs of the objects to be deleted. It is a set because a deletion may be observed twice: when `deletionTimestamp` is set, and
-   * when the object is removed.
+   * Keys or UIDs of the objects to be deleted. It is a set because a deletion may be observed twice: when
+   * `deletionTimestamp` is set, and when the object is removed.
    */
   readonly deletions: Set<string>;
   readonly sinceMs: number;
@@ -15,11 +15,11 @@ interface Expected {
 const EXPIRE_MS = 5 * 60_000;
 
 /**
- * Creations and deletions that a controller has requested but that its cache does not show yet. Until the cache shows them, a decision
- * based on it would repeat them.
+ * Creations and deletions that a controller has requested but that its cache does not show yet. Until the
+ * cache shows them, a decision based on it would repeat them.
  * Invariant
- *   EXP-1  areMet(key) is false from the request until every creation and deletion for that key has been observed (or 5
- *          minutes have passed)
+ *   EXP-1  areMet(key) is false from the request until every creation and deletion for that key has been
+ *          observed (or 5 minutes have passed)
  */
 export class Expectations {
   readonly #clock: Pick<Clock, 'monotonic'>;
@@ -45,12 +45,17 @@ export class Expectations {
     this.expect(key, { deletions });
   }
 
-  /** Call this when an object that the controller created appears in the cache, or when creating one has failed. */
+  /**
+   * Call this when an object that the controller created appears in the cache, or when creating one has
+   * failed.
+   */
   creationObserved(key: ObjectKey, count = 1): void {
     const expected = this.#byKey.get(key);
     if (expected !== undefined) expected.createCount = Math.max(0, expected.createCount - count);
   }
-  /** Call this when the cache shows that an object is deleted or terminating, or when a deletion has failed. */
+  /**
+   * Call this when the cache shows that an object is deleted or terminating, or when a deletion has failed.
+   */
   deletionObserved(key: ObjectKey, deleted: string): void {
     this.#byKey.get(key)?.deletions.delete(deleted);
   }
@@ -60,7 +65,10 @@ export class Expectations {
     return this.msUntilExpiry(key) === undefined;
   }
 
-  /** Returns undefined if nothing is expected. No event marks the expiry, so a controller must requeue the key. */
+  /**
+   * Returns undefined if nothing is expected. No event marks the expiry, so a controller must requeue the
+   * key.
+   */
   msUntilExpiry(key: ObjectKey): number | undefined {
     const expected = this.#byKey.get(key);
     if (expected === undefined || expected.createCount + expected.deletions.size === 0) return undefined;

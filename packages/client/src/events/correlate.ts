@@ -1,10 +1,10 @@
 /**
- * Decides whether an event becomes a new object, increases the count of an existing one, or is dropped. Pure; corresponds to upstream's
- * EventCorrelator.
+ * Decides whether an event becomes a new object, increases the count of an existing one, or is dropped. Pure;
+ * corresponds to upstream's EventCorrelator.
  * Invariants
  *   EVT-1  a repeated event (equal except for the time) increases the count of one object
- *   EVT-2  if more than SIMILAR_MAX events within the interval have the same object and reason but different messages,
- *          they become one "combined" event
+ *   EVT-2  if more than SIMILAR_MAX events within the interval have the same object and reason but different
+ *          messages, they become one "combined" event
  *   EVT-3  one object may raise BURST_MAX events of each type (Normal or Warning), then one every REFILL_MS
  *   EVT-4  memory use is limited; the least recently used entry is dropped first
  */

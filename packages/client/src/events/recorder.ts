@@ -6,7 +6,9 @@ import { EventCorrelator, type EventInput, type Verdict } from './correlate.ts';
 type Judged = Exclude<Verdict, { action: 'drop' }>;
 
 export interface EventRecorderOptions extends RuntimeDeps {
-  /** The value of `event.source.component`, such as `kubelet`, `default-scheduler` or `replicaset-controller`. */
+  /**
+   * The value of `event.source.component`, such as `kubelet`, `default-scheduler` or `replicaset-controller`.
+   */
   readonly component: string;
   readonly host?: string | undefined;
   /** Once this is aborted, events that have not been sent are dropped. */
@@ -18,7 +20,10 @@ const PENDING_MAX = 1000;
 const SEND_ATTEMPTS_MAX = 4;
 const SEND_RETRY_MS = 1_000;
 
-/** Sends events one after the other in the background. Callers do not wait for them, and are not affected if sending fails. */
+/**
+ * Sends events one after the other in the background. Callers do not wait for them, and are not affected if
+ * sending fails.
+ */
 export function createEventRecorder(client: KubeClient, options: EventRecorderOptions): EventRecorder {
   const { clock, log, component, host } = options;
   const correlator = new EventCorrelator();
@@ -54,8 +59,8 @@ export function createEventRecorder(client: KubeClient, options: EventRecorderOp
       try {
         return await send(event, verdict, name);
       } catch (error) {
-        // If another Event already has this name, retry with a new name. Do not retry after any other error response, such as the one for a
-        // terminating namespace.
+        // If another Event already has this name, retry with a new name. Do not retry after any other error
+        // response, such as the one for a terminating namespace.
         const isOthers = isStatus(error, 'AlreadyExists') && !mayBeCreated;
         if ((isStatus(error) && !isOthers) || attempt === SEND_ATTEMPTS_MAX) {
           log.debug('failed to record event', { reason: event.reason, err: errorMessage(error) });
@@ -119,8 +124,8 @@ export function createEventRecorder(client: KubeClient, options: EventRecorderOp
   }
 
   /**
-   * Returns the time in hexadecimal nanoseconds, as in upstream's event names. The clock only has millisecond precision, so random digits
-   * are added to prevent collisions.
+   * Returns the time in hexadecimal nanoseconds, as in upstream's event names. The clock only has millisecond
+   * precision, so random digits are added to prevent collisions.
    */
   function uniqueSuffix(nowMs: number): string {
     const nanos = BigInt(Math.floor(nowMs)) * 1_000_000n + BigInt(Math.floor(options.random.float() * 1e6));

@@ -1,4 +1,7 @@
-/** An example of a custom scheduler: pods with `schedulerName: mine` are bound to the ready node with the fewest pods. */
+/**
+ * An example of a custom scheduler: pods with `schedulerName: mine` are bound to the ready node with the
+ * fewest pods.
+ */
 import { isNodeReady, isPodActive, Node, objectKey, Pod } from '@kubelab/api';
 import { createLogger, realClock, realRandom } from '@kubelab/component-base';
 import * as kube from '../index.ts'; // in other projects: '@kubelab/client'
@@ -8,7 +11,10 @@ const NAME = 'mine';
 export function secondScheduler({ client, informers, events }: kube.ControllerDeps): kube.ControllerSpec {
   const nodes = informers.of(Node);
   const pods = informers.of(Pod);
-  /** The node that each pod is bound to. This includes bindings that this scheduler has made but has not yet seen in its watch. */
+  /**
+   * The node that each pod is bound to. This includes bindings that this scheduler has made but has not yet
+   * seen in its watch.
+   */
   const places = new Map<kube.ObjectKey, string | undefined>();
   const see = (pod: kube.DeepReadonly<Pod>) =>
     isPodActive(pod) ? places.set(objectKey(pod), pod.spec.nodeName) : places.delete(objectKey(pod));

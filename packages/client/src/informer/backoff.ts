@@ -1,6 +1,9 @@
 import type { Random } from '@kubelab/component-base';
 
-/** Exponential backoff from `firstMs` to `maxMs`, with ±25% jitter so that many clients do not reconnect at the same time. */
+/**
+ * Exponential backoff from `firstMs` to `maxMs`, with ±25% jitter so that many clients do not reconnect at
+ * the same time.
+ */
 export class Backoff {
   readonly #firstMs: number;
   readonly #maxMs: number;

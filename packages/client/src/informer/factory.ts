@@ -7,9 +7,9 @@ import { CachedInformer } from './informer.ts';
 type AnyInformer = Pick<CachedInformer<KubeObject>, 'run' | 'whenSynced'>;
 
 /**
- * Creates a factory of shared informers. All callers share one list, watch and cache for each resource and filter. With `optionalGroups`, a
- * resource that the server does not serve is treated as empty and does not block `waitForSync`. That option does not apply to the core
- * group.
+ * Creates a factory of shared informers. All callers share one list, watch and cache for each resource and
+ * filter. With `optionalGroups`, a resource that the server does not serve is treated as empty and does not
+ * block `waitForSync`. That option does not apply to the core group.
  */
 export function createInformerFactory(
   client: KubeClient,

@@ -24,7 +24,10 @@ export class CachedInformer<T extends KubeObject> implements Informer<T>, Reflec
   readonly #cache = new Indexer<T>();
   readonly #handlers: Handlers<T>[] = [];
   readonly #reflector: Reflector<T>;
-  /** The most recently stored object. The next object probably resembles it, so the two can share identical parts to save memory. */
+  /**
+   * The most recently stored object. The next object probably resembles it, so the two can share identical
+   * parts to save memory.
+   */
   #newest: T | undefined;
   readonly #isOptional: boolean;
   readonly #log: Logger;

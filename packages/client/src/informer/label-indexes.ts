@@ -7,7 +7,10 @@ const BY_SELECTOR = 'selector';
 
 type Labelled = DeepReadonly<KubeObject>;
 
-/** Returns a function that finds a namespace's objects that match a selector. Call it before the informer starts. */
+/**
+ * Returns a function that finds a namespace's objects that match a selector. Call it before the informer
+ * starts.
+ */
 export function indexByLabels<T extends KubeObject>(
   informer: Informer<T>,
 ): (namespace: string | undefined, selector: LabelMatcher) => DeepReadonly<T>[] {
@@ -22,7 +25,8 @@ export function indexByLabels<T extends KubeObject>(
 
 /**
  * Returns a function that finds the objects, such as Services, whose selector matches another object in their
- * namespace. Call it before the informer starts. All callers for one informer must pass the same `selectorOf`.
+ * namespace. Call it before the informer starts. All callers for one informer must pass the same
+ * `selectorOf`.
  */
 export function indexBySelector<T extends KubeObject>(
   informer: Informer<T>,

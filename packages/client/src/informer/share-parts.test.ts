@@ -6,7 +6,10 @@ import { shareParts } from './share-parts.ts';
 const KEYS = ['a', 'b', '0', 'length', '__proto__', 'constructor'];
 const LEAVES = ['0', '1', '"1"', '""', 'null', 'true', '[]', '{}'];
 
-/** Generates random JSON from a small set of keys and values, so that parts are often equal or differ only in order. */
+/**
+ * Generates random JSON from a small set of keys and values, so that parts are often equal or differ only in
+ * order.
+ */
 function randomJson(random: Random, depth: number): string {
   const pick = (from: readonly string[]) => from[random.int(from.length)] ?? '';
   if (depth === 0 || random.int(5) === 0) return pick(LEAVES);

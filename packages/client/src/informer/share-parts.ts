@@ -1,21 +1,28 @@
 /**
- * Lets cached objects share their identical parts. The pods of a Deployment differ in little more than their names, and two versions of one
- * object differ even less, so this saves most of a large cache's memory. It is safe because cached objects are read-only.
+ * Lets cached objects share their identical parts. The pods of a Deployment differ in little more than their
+ * names, and two versions of one object differ even less, so this saves most of a large cache's memory. It is
+ * safe because cached objects are read-only.
  */
 
-/** The maximum depth to which objects are compared. Without a limit, a deeply nested custom resource could overflow the stack. */
+/**
+ * The maximum depth to which objects are compared. Without a limit, a deeply nested custom resource could
+ * overflow the stack.
+ */
 const DEPTH_MAX = 16;
 
 type Parts = Record<string | number, unknown>;
 
-/** Makes `object` reuse the nested values of `like` wherever the two have the same JSON at the same path. `like` is not changed. */
+/**
+ * Makes `object` reuse the nested values of `like` wherever the two have the same JSON at the same path.
+ * `like` is not changed.
+ */
 export function shareParts(object: object, like: object | undefined): void {
   if (like !== undefined && !Object.isFrozen(object)) shareFields(object as Parts, like as Parts, 0);
 }
 
 /**
- * Compares `parts[key]` with `like[key]`, and replaces each equal part of the former with a reference to the part in the latter. Returns
- * true if the two values are completely equal.
+ * Compares `parts[key]` with `like[key]`, and replaces each equal part of the former with a reference to the
+ * part in the latter. Returns true if the two values are completely equal.
  */
 function share(parts: Parts, like: Parts, key: string | number, depth: number): boolean {
   const own = parts[key];

@@ -44,7 +44,10 @@ function setUp() {
   return { clock, server, story, leaders, run, lease };
 }
 
-/** Wraps the fake API client in a simulated connection. The connection can drop requests, or deliver them and drop the responses. */
+/**
+ * Wraps the fake API client in a simulated connection. The connection can drop requests, or deliver them and
+ * drop the responses.
+ */
 function behindLine(server: FakeKubeClient, clock: FakeClock) {
   const line = { isCut: false, losesAnswers: false };
   const lost = () => new TransportError('x', 'timed out', { maybeSent: true, timedOut: true });

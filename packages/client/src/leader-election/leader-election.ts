@@ -1,14 +1,15 @@
 /**
  * Leader election on a Lease (coordination.k8s.io), as upstream's `tools/leaderelection`.
  * Invariants
- *   LE-1  the lease of another instance is only taken if it has not changed for its whole duration, by this process's
- *         clock
- *   LE-2  every write requires the resourceVersion that was read, so if two instances try to take the lease, one fails
+ *   LE-1  the lease of another instance is only taken if it has not changed for its whole duration, by this
+ *         process's clock
+ *   LE-2  every write requires the resourceVersion that was read, so if two instances try to take the lease,
+ *         one fails
  *   LE-3  a leader that could not renew within the renew deadline gives up before others may take its lease
- *   LE-4  on a slow machine the lease duration and the renew deadline grow by the same factor; other instances read the duration
- *         from the Lease
- * This does not prevent late writes: a process that was paused (SIGSTOP) beyond its lease may still send one. Therefore all writes of
- * controllers are conditional.
+ *   LE-4  on a slow machine the lease duration and the renew deadline grow by the same factor; other
+ *         instances read the duration from the Lease
+ * This does not prevent late writes: a process that was paused (SIGSTOP) beyond its lease may still send one.
+ * Therefore all writes of controllers are conditional.
  */
 import { isStatus, Lease, qualifiedResource } from '@kubelab/api';
 import { assert, errorMessage, msToBeat } from '@kubelab/component-base';
@@ -22,9 +23,9 @@ import { Pace } from './pace.ts';
 const JITTER = 0.2;
 
 /**
- * Runs the election until `signal` is aborted or this instance loses the lease. `onStartedLeading` gets a signal that is aborted when the
- * leadership ends. `onStoppedLeading` is only called if the lease was lost. If `signal` is aborted, the leader releases the lease so that
- * another instance can take it immediately.
+ * Runs the election until `signal` is aborted or this instance loses the lease. `onStartedLeading` gets a
+ * signal that is aborted when the leadership ends. `onStoppedLeading` is only called if the lease was lost.
+ * If `signal` is aborted, the leader releases the lease so that another instance can take it immediately.
  */
 export async function runLeaderElection(options: LeaderElectionOptions, signal: AbortSignal): Promise<void> {
   assert(
@@ -88,7 +89,10 @@ class Elector {
   get #stretch(): number {
     return this.#pace.stretch(this.#options.leaseDurationMs);
   }
-  /** The timeout for one request. It is half of the renew deadline, so that there is time to try a second server. */
+  /**
+   * The timeout for one request. It is half of the renew deadline, so that there is time to try a second
+   * server.
+   */
   get #timeoutMs(): number {
     return (this.#stretch * this.#options.renewDeadlineMs) / 2;
   }
@@ -113,17 +117,17 @@ class Elector {
   async tryAcquireOrRenew(dueMs: number): Promise<boolean> {
     const { clock, identity, log, leaseDurationMs, renewDeadlineMs } = this.#options;
     try {
-      // The lease holder does not need to read the Lease first, because its own last write is the latest version. It therefore sends only
-      // one request per retry period.
+      // The lease holder does not need to read the Lease first, because its own last write is the latest
+      // version. It therefore sends only one request per retry period.
       if (this.holder !== identity) await this.#look('0');
       const seen = this.#seen;
       const isTaken = seen !== undefined && holderOf(seen) !== identity && isHeld(seen, clock.monotonic());
       if (!isTaken) {
-        // Compute the deadline before sending the write. Other instances start timing the lease only when they see the renewal, so this
-        // deadline always passes before they consider the lease expired (LE-3).
+        // Compute the deadline before sending the write. Other instances start timing the lease only when
+        // they see the renewal, so this deadline always passes before they consider the lease expired (LE-3).
         const deadlineMs = clock.monotonic() + this.#stretch * renewDeadlineMs;
-        // Until the write is confirmed, use the earlier of the old and new deadlines. The write may shorten the lease, and it may take
-        // effect even if its response is lost.
+        // Until the write is confirmed, use the earlier of the old and new deadlines. The write may shorten
+        // the lease, and it may take effect even if its response is lost.
         if (this.holder === identity) this.#deadlineMs = Math.min(this.#deadlineMs, deadlineMs);
         await this.#write(seen, this.#stretch * leaseDurationMs);
         this.#deadlineMs = deadlineMs;
@@ -161,8 +165,9 @@ class Elector {
   }
 
   /**
-   * Reads the lease. With resourceVersion `0` the server responds from its cache, which matters because standby instances poll the lease
-   * constantly. A stale response does no harm, because a write based on it fails (LE-2).
+   * Reads the lease. With resourceVersion `0` the server responds from its cache, which matters because
+   * standby instances poll the lease constantly. A stale response does no harm, because a write based on it
+   * fails (LE-2).
    */
   async #look(resourceVersion?: '0'): Promise<void> {
     const { client, namespace, name, clock } = this.#options;

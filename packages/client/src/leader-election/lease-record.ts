@@ -4,8 +4,8 @@ import { rfc3339Micro } from '@kubelab/component-base';
 type Metadata = DeepReadonly<Lease>['metadata'];
 
 /**
- * The Lease as it was last read, and when this process last saw it change. That time is from the local monotonic clock, because the clocks
- * of other replicas are never used (LE-1).
+ * The Lease as it was last read, and when this process last saw it change. That time is from the local
+ * monotonic clock, because the clocks of other replicas are never used (LE-1).
  */
 export interface Observation {
   readonly lease: DeepReadonly<Lease>;
@@ -13,8 +13,8 @@ export interface Observation {
 }
 
 /**
- * Records a read of the lease. `atMs` only advances if the leader election record has changed, because reading the same lease again is not
- * a renewal.
+ * Records a read of the lease. `atMs` only advances if the leader election record has changed, because
+ * reading the same lease again is not a renewal.
  */
 export function observe(
   last: Observation | undefined,
@@ -34,7 +34,8 @@ export function holderOf(seen: Observation): string {
 }
 
 /**
- * Reports whether the lease has a holder and has not expired. The lease duration counts from when this process last saw the lease change.
+ * Reports whether the lease has a holder and has not expired. The lease duration counts from when this
+ * process last saw the lease change.
  */
 export function isHeld(seen: Observation, nowMs: number): boolean {
   const durationMs = (seen.lease.spec.leaseDurationSeconds ?? 0) * 1000;

@@ -1,9 +1,13 @@
 /**
- * Estimates from recent election rounds how overloaded the machine is, so that the lease can be extended. A lab's lease lasts only a few
- * seconds. On an overloaded machine, each new leader would lose it while still filling its caches, before doing any work.
+ * Estimates from recent election rounds how overloaded the machine is, so that the lease can be extended. A
+ * lab's lease lasts only a few seconds. On an overloaded machine, each new leader would lose it while still
+ * filling its caches, before doing any work.
  */
 
-/** How many recent rounds the estimate is based on. It uses their median, so a single slow round during a server failure has no effect. */
+/**
+ * How many recent rounds the estimate is based on. It uses their median, so a single slow round during a
+ * server failure has no effect.
+ */
 const ROUNDS = 5;
 /** The lease duration is at least this many times the duration of one election round. */
 const ROUNDS_PER_LEASE = 100;
@@ -13,7 +17,9 @@ const LEASE_MS_MAX = 15_000;
 export class Pace {
   #roundsMs: readonly number[] = [];
 
-  /** Records how long one leader election round took, from its scheduled start until the API server responded. */
+  /**
+   * Records how long one leader election round took, from its scheduled start until the API server responded.
+   */
   record(roundMs: number): void {
     this.#roundsMs = [...this.#roundsMs, roundMs].slice(-ROUNDS);
   }

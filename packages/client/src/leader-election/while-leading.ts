@@ -44,7 +44,10 @@ const IS_LEADER = gauge('leader_election_master_status', '1 if this instance hol
   'name',
 ]);
 
-/** Starts `work` when the lease is acquired, or immediately without `--leader-elect`. Its signal is aborted when leadership ends. */
+/**
+ * Starts `work` when the lease is acquired, or immediately without `--leader-elect`. Its signal is aborted
+ * when leadership ends.
+ */
 export function whileLeading(
   { flags, clock, random, log, metrics, signal, onStop, fatal }: ComponentContext<typeof leaderElectionFlags>,
   lease: Pick<LeaderElectionOptions, 'client' | 'name' | 'events' | 'annotations' | 'onStoppedLeading'>,

@@ -19,7 +19,10 @@ export type AccessAttributes =
 export interface ReviewClients {
   readonly tokenClient?: KubeClient | undefined;
   readonly accessClient?: KubeClient | undefined;
-  /** If true and `--client-ca-file` is not set, the component trusts the client CA that the API server publishes. */
+  /**
+   * If true and `--client-ca-file` is not set, the component trusts the client CA that the API server
+   * publishes.
+   */
   readonly looksUpClientCa?: boolean | undefined;
   /** If true, a request without credentials is authorized as `system:anonymous` instead of getting 401. */
   readonly allowsAnonymous?: boolean | undefined;
@@ -32,8 +35,8 @@ const CACHE_MS = 10_000;
 const CACHE_ENTRIES_MAX = 200;
 
 /**
- * Delegates authentication and authorization to the API server with TokenReviews and SubjectAccessReviews. Results are cached for ten
- * seconds.
+ * Delegates authentication and authorization to the API server with TokenReviews and SubjectAccessReviews.
+ * Results are cached for ten seconds.
  */
 export class DelegatedAuth {
   readonly #tokenClient: KubeClient;
@@ -99,7 +102,10 @@ export function anonymousUser({ headers, socket }: IncomingMessage): RequestUser
   return { username: 'system:anonymous', groups: ['system:unauthenticated'] };
 }
 
-/** Returns the user from the client certificate's subject, if the TLS layer has verified the certificate against the client CA. */
+/**
+ * Returns the user from the client certificate's subject, if the TLS layer has verified the certificate
+ * against the client CA.
+ */
 export function certificateUser(request: IncomingMessage): RequestUser | undefined {
   const { socket } = request;
   if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;

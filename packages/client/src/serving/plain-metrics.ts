@@ -7,7 +7,9 @@ import { http, IDLE_CONNECTION, sendText } from '@kubelab/component-base/http';
 const HANDSHAKE = 0x16;
 const FIRST_BYTE_MS = 30_000;
 
-/** Shares a TLS port with plain HTTP, which serves nothing but `/metrics`. The first byte tells them apart. */
+/**
+ * Shares a TLS port with plain HTTP, which serves nothing but `/metrics`. The first byte tells them apart.
+ */
 export function withPlainMetrics(
   serveTls: (socket: Socket) => void,
   metrics: Metrics,

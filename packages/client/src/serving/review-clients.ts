@@ -4,7 +4,10 @@ import { loadKubeconfig } from '../kubeconfig.ts';
 import type { RuntimeDeps } from '../types.ts';
 import type { ReviewClients } from './delegated-auth.ts';
 
-/** The flags with which kubeadm configures delegated authentication and authorization for the scheduler and the controller manager. */
+/**
+ * The flags with which kubeadm configures delegated authentication and authorization for the scheduler and
+ * the controller manager.
+ */
 export const delegationFlags = {
   'authentication-kubeconfig': {
     type: 'string',

@@ -63,8 +63,8 @@ export interface ServingOptions extends ReviewClients {
 const HEALTH = ['/healthz', '/livez', '/readyz'];
 
 /**
- * Serves health checks to all clients, and `/metrics` to users whom the API server allows, like upstream's scheduler and controller
- * manager. Resolves with a function that closes the port.
+ * Serves health checks to all clients, and `/metrics` to users whom the API server allows, like upstream's
+ * scheduler and controller manager. Resolves with a function that closes the port.
  */
 export async function serveSecurely(options: ServingOptions): Promise<() => void> {
   const { flags, log, metrics } = options;
@@ -73,8 +73,8 @@ export async function serveSecurely(options: ServingOptions): Promise<() => void
   const auth = new DelegatedAuth(options);
   const slis = new HealthMetrics(metrics);
   let https: Promise<() => Promise<HttpsServer>> | undefined;
-  // Create the TLS server, and a certificate if one is needed, when the first connection arrives. Doing it earlier would slow down startup,
-  // and most processes never get a request.
+  // Create the TLS server, and a certificate if one is needed, when the first connection arrives. Doing it
+  // earlier would slow down startup, and most processes never get a request.
   const serveTls = (socket: Socket) => {
     https ??= httpsServer(
       options,
@@ -100,7 +100,10 @@ export async function serveSecurely(options: ServingOptions): Promise<() => void
   return close;
 }
 
-/** Creates the HTTPS server. Resolves with a getter that refreshes the server's client CA and then returns the server. */
+/**
+ * Creates the HTTPS server. Resolves with a getter that refreshes the server's client CA and then returns the
+ * server.
+ */
 async function httpsServer(
   { name, flags, clock, log, client, tokenClient = client, looksUpClientCa }: ServingOptions,
   serve: (request: IncomingMessage, response: ServerResponse) => void,
@@ -112,7 +115,8 @@ async function httpsServer(
       : { cert: readFileSync(certFile), key: readFileSync(keyFile) };
   const lookUp =
     caFile === undefined && looksUpClientCa ? publishedClientCa(tokenClient, clock, log) : undefined;
-  // Without a CA file, pass an empty list so that no client certificate is trusted. Node's default would trust the public CAs.
+  // Without a CA file, pass an empty list so that no client certificate is trusted. Node's default would
+  // trust the public CAs.
   let ca = caFile === undefined ? '' : readFileSync(caFile, 'utf8');
   const context = () => ({ ...pair, ca: ca === '' ? [] : ca, minVersion: 'TLSv1.2' }) as const;
   const requestCert = caFile !== undefined || lookUp !== undefined;
@@ -181,10 +185,16 @@ async function answer(
 
 const PUBLISHED = { namespace: 'kube-system', name: 'extension-apiserver-authentication' };
 const CACHE_MS = 10_000;
-/** The maximum time to wait for the client CA, so that health checks are not blocked while the API server is down. */
+/**
+ * The maximum time to wait for the client CA, so that health checks are not blocked while the API server is
+ * down.
+ */
 const WAIT_MS_MAX = 500;
 
-/** Returns a getter for the client CA that the API server publishes. If the CA cannot be read, the getter returns the last known one. */
+/**
+ * Returns a getter for the client CA that the API server publishes. If the CA cannot be read, the getter
+ * returns the last known one.
+ */
 function publishedClientCa(client: KubeClient, clock: Clock, log: Logger) {
   let ca: string | undefined;
   let reading: Promise<unknown> | undefined;

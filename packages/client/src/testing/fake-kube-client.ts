@@ -1,7 +1,8 @@
 /**
- * FakeKubeClient is an in-memory API server for unit tests of code that uses a KubeClient. It implements resource versions and conflicts,
- * UIDs, generations, the status subresource, finalizers, selectors, list and watch with history, bindings and evictions. It does not
- * implement defaulting, validation, admission or garbage collection. Graceful deletion is off unless `gracefulPods` is set.
+ * FakeKubeClient is an in-memory API server for unit tests of code that uses a KubeClient. It implements
+ * resource versions and conflicts, UIDs, generations, the status subresource, finalizers, selectors, list and
+ * watch with history, bindings and evictions. It does not implement defaulting, validation, admission or
+ * garbage collection. Graceful deletion is off unless `gracefulPods` is set.
  */
 import {
   ApiError,
@@ -49,7 +50,10 @@ export interface FakeAction {
 
 export interface FakeOptions {
   readonly clock?: Clock;
-  /** If true, deleting a bound pod only marks it as terminating, as in a real cluster, where the kubelet has to stop it first. */
+  /**
+   * If true, deleting a bound pod only marks it as terminating, as in a real cluster, where the kubelet has
+   * to stop it first.
+   */
   readonly gracefulPods?: boolean;
 }
 
@@ -98,7 +102,9 @@ export class FakeKubeClient implements KubeClient {
   clearActions(): void {
     this.actions = [];
   }
-  /** `decide` is called before each request is processed. If it returns an error, the request fails with it. */
+  /**
+   * `decide` is called before each request is processed. If it returns an error, the request fails with it.
+   */
   intercept(decide: Interceptor): void {
     this.#interceptors.unshift(decide);
   }

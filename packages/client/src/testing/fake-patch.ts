@@ -1,4 +1,6 @@
-/** Applies patches for the fake API. It supports what controllers send, without the API server's schema table. */
+/**
+ * Applies patches for the fake API. It supports what controllers send, without the API server's schema table.
+ */
 import { errors } from '@kubelab/api';
 import type { PatchType } from '../types.ts';
 

@@ -1,6 +1,6 @@
 /**
- * The state of the fake API: objects by resource, one revision counter, the whole history, and the watchers. All of it is frozen, so that a
- * test fails if code changes an object that it does not own.
+ * The state of the fake API: objects by resource, one revision counter, the whole history, and the watchers.
+ * All of it is frozen, so that a test fails if code changes an object that it does not own.
  */
 import { errors, type KubeObject, objectKey, type ResourceType } from '@kubelab/api';
 import type { ObjectKey } from '../types.ts';

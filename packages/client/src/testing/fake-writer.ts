@@ -1,4 +1,7 @@
-/** Simulates the server's handling of writes: generated fields, the fields that each endpoint may change, and deferred deletions. */
+/**
+ * Simulates the server's handling of writes: generated fields, the fields that each endpoint may change, and
+ * deferred deletions.
+ */
 import {
   canonicalJson,
   errors,
@@ -40,8 +43,8 @@ export class FakeWriter {
   }
 
   /**
-   * Applies an update. A status update changes the status and annotations, and any other update changes everything except the status. Also
-   * maintains server-managed fields such as `generation`.
+   * Applies an update. A status update changes the status and annotations, and any other update changes
+   * everything except the status. Also maintains server-managed fields such as `generation`.
    */
   replace<T extends KubeObject>(type: ResourceType<T>, old: T, wanted: T, options: WriteOptions): T {
     const before = old as Fields;
@@ -51,7 +54,8 @@ export class FakeWriter {
     if (isReport) next = { ...structuredClone(before), status: asked['status'] };
     else next = { ...asked, ...('status' in before ? { status: structuredClone(before['status']) } : {}) };
     const object = next as unknown as T;
-    // A status update may also change annotations, which controllers rely on. This does not increment the generation.
+    // A status update may also change annotations, which controllers rely on. This does not increment the
+    // generation.
     if (isReport && wanted.metadata.annotations !== undefined)
       object.metadata.annotations = wanted.metadata.annotations;
     if (isReport && type.kind === 'Service' && wanted.metadata.finalizers !== undefined)

@@ -7,8 +7,8 @@ import type { TestContext } from 'node:test';
 import { http } from '@kubelab/component-base/http';
 
 /**
- * Serves fixed lists of objects, keyed by resource name, until the test ends. Writes succeed but are discarded. Returns the path of a
- * kubeconfig in a temporary folder, which the test may use for other files.
+ * Serves fixed lists of objects, keyed by resource name, until the test ends. Writes succeed but are
+ * discarded. Returns the path of a kubeconfig in a temporary folder, which the test may use for other files.
  */
 export async function serveObjects(
   t: TestContext,

@@ -73,10 +73,12 @@ export async function callServers(
     } catch (error) {
       if (!(error instanceof TransportError)) throw error;
       record();
-      // Report a server's very first failure at once, because a wrong address would otherwise go unmentioned until the call gives up.
+      // Report a server's very first failure at once, because a wrong address would otherwise go unmentioned
+      // until the call gives up.
       if (server.heardAtMs < 0 && server.failureCount === 0)
         deps.log?.warn('failed to reach the API server', { err: error.message });
-      // After a timeout, only mark the server as failed if it has been completely silent since this request started.
+      // After a timeout, only mark the server as failed if it has been completely silent since this request
+      // started.
       const isSilent = server.heardAtMs < startMs;
       if (!error.timedOut || isSilent || error instanceof SilenceError) servers.failed(server, error, since);
       if (error.maybeSent && !isRead) throw error;
@@ -85,7 +87,10 @@ export async function callServers(
   }
 }
 
-/** Converts an error response to an `ApiError`. If the body is not a Status, such as a proxy's error page, a Status is synthesized. */
+/**
+ * Converts an error response to an `ApiError`. If the body is not a Status, such as a proxy's error page, a
+ * Status is synthesized.
+ */
 export function refusalOf(code: number, body: Uint8Array): ApiError {
   const text = textOf(body);
   try {

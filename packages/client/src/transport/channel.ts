@@ -14,7 +14,10 @@ export class Channel<T> implements AsyncIterable<T> {
     this.#items.push(item);
     this.#wake?.();
   }
-  /** Closes the channel. The reader receives the items that were already pushed, and then the iteration ends or throws `error`. */
+  /**
+   * Closes the channel. The reader receives the items that were already pushed, and then the iteration ends
+   * or throws `error`.
+   */
   end(error?: Error): void {
     if (this.#isEnded) return;
     this.#isEnded = true;

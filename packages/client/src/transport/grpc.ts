@@ -7,14 +7,19 @@ import { Channel } from './channel.ts';
 import { textOf, type Transport, TransportError, type WatchFrame } from './transport.ts';
 
 export interface GrpcDeps extends Dialer {
-  /** The connections by URL, if several transports share them. Closing one transport closes its connection. */
+  /**
+   * The connections by URL, if several transports share them. Closing one transport closes its connection.
+   */
   readonly connections?: Map<string, KubeApiClient> | undefined;
 }
 
 /** The API server accepts twice as many. The rest is for cancelled watches that it has not closed yet. */
 const WATCHES_PER_STREAM = 100;
 
-/** Creates a transport for kubelab's gRPC protocol. Calls share one HTTP/2 connection, and watches share streams on that connection. */
+/**
+ * Creates a transport for kubelab's gRPC protocol. Calls share one HTTP/2 connection, and watches share
+ * streams on that connection.
+ */
 export function grpcTransport(
   server: string,
   config: ClientConfig,

@@ -12,8 +12,8 @@ import { refusalOf } from './call.ts';
 import { type Transport, TransportError, type TransportResponse, type WatchFrame } from './transport.ts';
 
 /**
- * How long a connection is idle before TCP keepalive probes start. One probe is sent per second, and the peer counts as dead after ten
- * unanswered probes.
+ * How long a connection is idle before TCP keepalive probes start. One probe is sent per second, and the peer
+ * counts as dead after ten unanswered probes.
  */
 const TCP_KEEPALIVE_MS = 5_000;
 const WATCH_ANSWER_TIMEOUT_MS = 10_000;
@@ -28,8 +28,8 @@ interface Sent extends Partial<Pick<CallRequest, 'body' | 'contentType' | 'trace
 }
 
 /**
- * Creates a REST transport that works with any Kubernetes API server. It uses persistent HTTP/1.1 connections: one for each watch, and a
- * few for other calls.
+ * Creates a REST transport that works with any Kubernetes API server. It uses persistent HTTP/1.1
+ * connections: one for each watch, and a few for other calls.
  */
 export function restTransport(server: string, config: ClientConfig): Transport {
   const url = new URL(server);
@@ -166,8 +166,8 @@ export function restTransport(server: string, config: ClientConfig): Transport {
 }
 
 /**
- * Reports whether this is a socket or TLS error, which has a `code`. Any other error is a bug, and must not be treated as a lost
- * connection.
+ * Reports whether this is a socket or TLS error, which has a `code`. Any other error is a bug, and must not
+ * be treated as a lost connection.
  */
 function isNetworkError(error: Error): boolean {
   return 'code' in error && typeof error.code === 'string';

@@ -3,7 +3,10 @@ import { type Clock, must, type Random } from '@kubelab/component-base';
 const BACKOFF_FIRST_MS = 100;
 const BACKOFF_MAX_MS = 2_000;
 
-/** The reason with which watches are aborted when the client switches from a healthy API server to another one. */
+/**
+ * The reason with which watches are aborted when the client switches from a healthy API server to another
+ * one.
+ */
 export const MOVED = new Error('the client has moved to another server');
 
 /** An API server in the client's list, and its health state. */
@@ -16,15 +19,15 @@ export interface Server {
   /** The time of the server's last response (monotonic ms). */
   heardAtMs: number;
   /**
-   * Aborted when the server is considered down, or when the client switches to another server. The watches on this server then end, and are
-   * restarted on another one.
+   * Aborted when the server is considered down, or when the client switches to another server. The watches on
+   * this server then end, and are restarted on another one.
    */
   lost: AbortController;
 }
 
 /**
- * Chooses which server to use. It keeps the current server while that works, and then moves to the next in the list. A failed server is
- * skipped for a backoff period that doubles with each failure.
+ * Chooses which server to use. It keeps the current server while that works, and then moves to the next in
+ * the list. A failed server is skipped for a backoff period that doubles with each failure.
  */
 export class Servers {
   readonly #clock: Clock;
@@ -47,7 +50,10 @@ export class Servers {
     return this.#all.length;
   }
 
-  /** Returns the server to use and how long to wait before using it. The wait is 0 unless every server is in backoff. */
+  /**
+   * Returns the server to use and how long to wait before using it. The wait is 0 unless every server is in
+   * backoff.
+   */
   pick(): { readonly server: Server; readonly waitMs: number } {
     const nowMs = this.#clock.monotonic();
     let soonest: Server | undefined;
@@ -74,8 +80,8 @@ export class Servers {
   }
 
   /**
-   * Switches to a server that has just responded. Watches are moved too, because a watch cannot detect on its own that its server is
-   * hanging.
+   * Switches to a server that has just responded. Watches are moved too, because a watch cannot detect on its
+   * own that its server is hanging.
    */
   moveTo(server: Server): void {
     this.heard(server);
@@ -96,7 +102,8 @@ export class Servers {
   /**
    * Puts the server into backoff and ends its watches. Requests that fail together count as one failure.
    *
-   * `since` is the server's `lost` signal from when the request started. If it is already aborted, this call does nothing.
+   * `since` is the server's `lost` signal from when the request started. If it is already aborted, this call
+   * does nothing.
    */
   failed(server: Server, why: Error, since: AbortSignal): void {
     if (since.aborted) return;

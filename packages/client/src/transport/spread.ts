@@ -7,10 +7,12 @@ const CHECK_FIRST_MS = 5_000;
 const CHECK_MAX_MS = 30_000;
 
 /**
- * Spreads clients over the API servers. Every client starts on the first server, because a lab starts the other servers later. This
- * function picks a random server as the client's preferred one and moves the client to it. It also moves the client back after a failover.
+ * Spreads clients over the API servers. Every client starts on the first server, because a lab starts the
+ * other servers later. This function picks a random server as the client's preferred one and moves the client
+ * to it. It also moves the client back after a failover.
  *
- * CLIENT-2: the client moves only after a separate request has shown that the server is ready, so no call waits for a server that is down.
+ * CLIENT-2: the client moves only after a separate request has shown that the server is ready, so no call
+ * waits for a server that is down.
  *
  * `onPreferred` is called after each check if the client is then on its preferred server.
  */

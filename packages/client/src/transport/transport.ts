@@ -2,15 +2,16 @@ import type { KubeObject, Status } from '@kubelab/api';
 import type { CallRequest, CallResponse } from '@kubelab/rpc/kube-api';
 
 /**
- * A connection to one API server. There are two implementations: `rest.ts` (any Kubernetes API server) and `grpc.ts` (kubelab's own
- * protocol).
+ * A connection to one API server. There are two implementations: `rest.ts` (any Kubernetes API server) and
+ * `grpc.ts` (kubelab's own protocol).
  */
 export interface Transport {
   /** Resolves with the server's response, including errors. Throws `TransportError` if there was none. */
   call(request: CallRequest, timeoutMs: number, signal?: AbortSignal): Promise<TransportResponse>;
   /**
-   * Yields the frames of one watch. The iteration ends normally when the server ends the watch or `signal` is aborted. Throws `ApiError` if
-   * the server rejects the watch, and `TransportError` if the connection is lost.
+   * Yields the frames of one watch. The iteration ends normally when the server ends the watch or `signal` is
+   * aborted. Throws `ApiError` if the server rejects the watch, and `TransportError` if the connection is
+   * lost.
    */
   watch(path: string, query: string, signal: AbortSignal): AsyncIterable<WatchFrame>;
   close(): void;
@@ -30,8 +31,8 @@ export function textOf(body: Uint8Array): string {
 }
 
 /**
- * Thrown if the server did not respond: the connection was refused, was reset, timed out, or was closed because another call found that the
- * server is down.
+ * Thrown if the server did not respond: the connection was refused, was reset, timed out, or was closed
+ * because another call found that the server is down.
  */
 export class TransportError extends Error {
   readonly server: string;

@@ -1,4 +1,7 @@
-/** Tests the REST and gRPC transports against a small server each. Both must return the same responses to the same requests. */
+/**
+ * Tests the REST and gRPC transports against a small server each. Both must return the same responses to the
+ * same requests.
+ */
 import assert from 'node:assert/strict';
 import http from 'node:http';
 import net, { type AddressInfo } from 'node:net';
@@ -156,7 +159,10 @@ async function grpcWire(): Promise<Wire & { streamCount(): number }> {
   };
 }
 
-/** Creates a connection that can be cut to simulate a crash, because an in-process gRPC server can only shut down cleanly. */
+/**
+ * Creates a connection that can be cut to simulate a crash, because an in-process gRPC server can only shut
+ * down cleanly.
+ */
 async function lineTo(port: number) {
   const sockets = new Set<net.Socket>();
   const server = net.createServer((near) => {

@@ -33,7 +33,10 @@ const IMPLEMENTED = words(`
   UserNamespacesSupport VolumeAttributesClass WatchList
 `);
 
-/** Gates that select an algorithm or a library inside upstream's components, and affect only their speed, logs and metrics. */
+/**
+ * Gates that select an algorithm or a library inside upstream's components, and affect only their speed, logs
+ * and metrics.
+ */
 const INTERNAL = words(`
   AtomicFIFO BtreeWatchCache ClientsAllowTLSCacheGC ConsistentListFromCache ContextualLogging DeclarativeValidation
   DeclarativeValidationBeta DetectCacheInconsistency DisableAllocatorDualWrite InformerResourceVersion InOrderInformers

@@ -1,4 +1,7 @@
-/** Features that Kubernetes enables by default but kubelab lacks. `feature-gaps.test.ts` checks that no gate has been overlooked. */
+/**
+ * Features that Kubernetes enables by default but kubelab lacks. `feature-gaps.test.ts` checks that no gate
+ * has been overlooked.
+ */
 const CONFIG = 'The kubelet logs a warning if its configuration sets';
 const STALE =
   'The controller waits up to five minutes for its cache to show its own writes, and then acts on stale data.';

@@ -19,7 +19,9 @@ const SWITCH_BY_STAGE = new Map<string, string>(
 /** An error for a setting that matches no gate. The message names it. */
 export class FeatureGateError extends Error {}
 
-/** The enabled features: the defaults, overridden by settings such as `WatchList=false` and `AllAlpha=true`. */
+/**
+ * The enabled features: the defaults, overridden by settings such as `WatchList=false` and `AllAlpha=true`.
+ */
 export class FeatureGates {
   readonly #wanted: ReadonlyMap<string, boolean>;
 

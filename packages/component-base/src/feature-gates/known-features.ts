@@ -15,7 +15,10 @@ export interface FeatureSpec {
 
 export type Feature = keyof typeof UPSTREAM_GATES;
 
-/** The feature gates that have an effect in kubelab. `npm run tidy` compares this list with the gates that the code checks. */
+/**
+ * The feature gates that have an effect in kubelab. `npm run tidy` compares this list with the gates that the
+ * code checks.
+ */
 const EFFECTS: Readonly<Partial<Record<Feature, string>>> = {
   AllowInsecureKubeletCertificateSigningRequests: 'kubelet certificate requests for other names',
   ClusterTrustBundle: 'ClusterTrustBundleAttest admission',
@@ -56,7 +59,10 @@ const EFFECTS: Readonly<Partial<Record<Feature, string>>> = {
   WatchList: 'streaming lists (`sendInitialEvents`)',
 };
 
-/** Upstream's feature gates in alphabetical order, with their stage, their default and their effect in kubelab. */
+/**
+ * Upstream's feature gates in alphabetical order, with their stage, their default and their effect in
+ * kubelab.
+ */
 export const KNOWN_FEATURES = Object.fromEntries(
   Object.entries(UPSTREAM_GATES).map(([name, [stage, isDefault, isLocked]]): [string, FeatureSpec] => [
     name,

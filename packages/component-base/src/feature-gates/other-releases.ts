@@ -1,4 +1,7 @@
-/** Feature gates that other releases of kube-apiserver accept. Test suites that pin such a release still set them. */
+/**
+ * Feature gates that other releases of kube-apiserver accept. Test suites that pin such a release still set
+ * them.
+ */
 import type { Arguments, Notice } from '../member.ts';
 
 const words = (text: string): ReadonlySet<string> => new Set(text.trim().split(/\s+/));
@@ -63,8 +66,9 @@ export function changesNothing(setting: string): boolean {
 }
 
 /**
- * Removes feature gates that belong to other Kubernetes releases from a command line. A gate is only removed if its value matches kubelab's
- * behavior; otherwise it stays and is rejected later. Returns undefined if there is nothing to remove.
+ * Removes feature gates that belong to other Kubernetes releases from a command line. A gate is only removed
+ * if its value matches kubelab's behavior; otherwise it stays and is rejected later. Returns undefined if
+ * there is nothing to remove.
  */
 export function withoutOtherReleasesGates(given: readonly string[]): Exclude<Arguments, string> | undefined {
   const notices: Notice[] = [];

@@ -104,7 +104,9 @@ class CallNames {
   }
 }
 
-/** Returns the argument that holds the callback. Synchronous calls and calls that return a promise have none. */
+/**
+ * Returns the argument that holds the callback. Synchronous calls and calls that return a promise have none.
+ */
 function requestIn(args: readonly unknown[]) {
   return args.find((arg): arg is { oncomplete: Native } => arg instanceof Object && 'oncomplete' in arg);
 }

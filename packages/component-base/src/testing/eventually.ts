@@ -3,10 +3,11 @@ import { setTimeout as delay } from 'node:timers/promises';
 const INTERVAL_MS = { min: 50, max: 1000 };
 
 /**
- * Polls until `check` returns a truthy value, and returns that value. On a timeout, throws an error that includes the last error or value.
+ * Polls until `check` returns a truthy value, and returns that value. On a timeout, throws an error that
+ * includes the last error or value.
  *
- * Unless `everyMs` is set, the polling interval grows to a tenth of the time waited so far. This leaves more CPU for the lab, because some
- * checks start a kubectl process.
+ * Unless `everyMs` is set, the polling interval grows to a tenth of the time waited so far. This leaves more
+ * CPU for the lab, because some checks start a kubectl process.
  */
 export async function eventually<T>(
   what: string,

@@ -1,6 +1,9 @@
 import { type Clock, sleepOn, type Timer } from '../clock.ts';
 
-/** A clock that only moves when `advance` is called. Timers run in order of their due time, and then in order of creation. */
+/**
+ * A clock that only moves when `advance` is called. Timers run in order of their due time, and then in order
+ * of creation.
+ */
 export class FakeClock implements Clock {
   #nowMs: number;
   readonly #startMs: number;

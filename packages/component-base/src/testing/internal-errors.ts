@@ -1,6 +1,7 @@
 /**
- * Importing this module makes the test process fail if a component reported an internal error. That covers components in this process,
- * and in every process that inherits its environment. The test runner loads it for all test files.
+ * Importing this module makes the test process fail if a component reported an internal error. That covers
+ * components in this process, and in every process that inherits its environment. The test runner loads it
+ * for all test files.
  */
 import { randomUUID } from 'node:crypto';
 import { existsSync, readFileSync, rmSync, writeFileSync, writeSync } from 'node:fs';
@@ -24,7 +25,10 @@ if (inherited === undefined) {
   });
 }
 
-/** Returns the reported errors that match `pattern`, and marks them as expected. For tests that cause such an error on purpose. */
+/**
+ * Returns the reported errors that match `pattern`, and marks them as expected. For tests that cause such an
+ * error on purpose.
+ */
 export function takeInternalErrors(pattern: RegExp): string[] {
   if (!existsSync(INTERNAL_ERRORS_FILE)) return [];
   const lines = readFileSync(INTERNAL_ERRORS_FILE, 'utf8').split('\n').filter(Boolean);

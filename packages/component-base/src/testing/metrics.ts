@@ -1,8 +1,9 @@
 import type { Labels, Metrics } from '../metrics.ts';
 
 /**
- * Scrapes a registry, or reads the text of a scrape, and adds up the samples that have this name and these labels.
- * Returns undefined if there are none. For a histogram, add `_count`, `_sum` or `_bucket` to the name.
+ * Scrapes a registry, or reads the text of a scrape, and adds up the samples that have this name and these
+ * labels. Returns undefined if there are none. For a histogram, add `_count`, `_sum` or `_bucket` to the
+ * name.
  */
 export async function metricValue(
   source: Metrics | string,

@@ -3,8 +3,9 @@ import { createServer, type Server } from 'node:net';
 import { setTimeout as delay } from 'node:timers/promises';
 
 /**
- * Loopback ports that test processes use as locks. The kernel gives a port to only one process, and releases it when that process exits.
- * These ports are below both the labs' ports (20000 and up) and the ephemeral range.
+ * Loopback ports that test processes use as locks. The kernel gives a port to only one process, and releases
+ * it when that process exits. These ports are below both the labs' ports (20000 and up) and the ephemeral
+ * range.
  */
 const TURN_PORTS = { engine: 13_997, 'starved core': 13_998, 'built package': 13_999 };
 const FIRST_BLOCK_PORT = 14_000;
@@ -19,7 +20,9 @@ function tryListen(port: number): Promise<Server | undefined> {
   });
 }
 
-/** Reserves a number below 60 until this process exits. Tests use it to choose a network or a block of ports. */
+/**
+ * Reserves a number below 60 until this process exits. Tests use it to choose a network or a block of ports.
+ */
 export async function ownNumber(): Promise<number> {
   const first = randomInt(BLOCKS);
   for (let step = 0; step < BLOCKS; step++) {
@@ -43,7 +46,10 @@ async function* ownPorts(): AsyncGenerator<number, never> {
 
 const ports = ownPorts();
 
-/** Reserves a free port until this process exits, so it is still free when a component starts late or restarts. */
+/**
+ * Reserves a free port until this process exits, so it is still free when a component starts late or
+ * restarts.
+ */
 export async function freePort(): Promise<number> {
   return (await ports.next()).value;
 }
@@ -51,8 +57,8 @@ export async function freePort(): Promise<number> {
 const turns = new Set<keyof typeof TURN_PORTS>();
 
 /**
- * Acquires a machine-wide lock and holds it until this process exits. If it is called at the top level of a test file, no test timeout
- * applies to the wait.
+ * Acquires a machine-wide lock and holds it until this process exits. If it is called at the top level of a
+ * test file, no test timeout applies to the wait.
  */
 export async function waitForTurn(thing: keyof typeof TURN_PORTS): Promise<void> {
   const port = TURN_PORTS[thing];

@@ -1,7 +1,7 @@
 /**
  * Lets quick and slow tests share their setup in one file. By default, only the quick tests run. With
- * `KUBELAB_TEST_THOROUGH=1`, only the slow tests run. A `*.long.test.ts` file beside it sets that variable and
- * imports the file.
+ * `KUBELAB_TEST_THOROUGH=1`, only the slow tests run. A `*.long.test.ts` file beside it sets that variable
+ * and imports the file.
  */
 import { test as nodeTest, type TestFn, type TestOptions } from 'node:test';
 

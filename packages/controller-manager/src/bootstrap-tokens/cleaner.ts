@@ -1,4 +1,7 @@
-/** Token cleaner — deletes expired bootstrap tokens. Reads: bootstrap token secrets in kube-system (cache). Writes: secrets (delete). */
+/**
+ * Token cleaner — deletes expired bootstrap tokens. Reads: bootstrap token secrets in kube-system (cache).
+ * Writes: secrets (delete).
+ */
 import { Secret } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import { enqueueSelf } from '../shared/watching.ts';

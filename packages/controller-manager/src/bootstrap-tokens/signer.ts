@@ -1,6 +1,7 @@
 /**
- * Bootstrap signer — signs the kubeconfig in kube-public/cluster-info with every bootstrap token that allows signing, so that a node with
- * the token can verify the cluster's CA. Reads: bootstrap token secrets in kube-system, cluster-info (cache). Writes: cluster-info.
+ * Bootstrap signer — signs the kubeconfig in kube-public/cluster-info with every bootstrap token that allows
+ * signing, so that a node with the token can verify the cluster's CA. Reads: bootstrap token secrets in
+ * kube-system, cluster-info (cache). Writes: cluster-info.
  */
 import { ConfigMap, Secret, semanticEqual } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';

@@ -1,7 +1,8 @@
 /**
- * CertificateSigningRequest approver — approves the client certificates of kubelets automatically, if RBAC allows the requester to have
- * one.
- * Reads: certificatesigningrequests, nodes (cache). Writes: certificatesigningrequests/approval, subjectaccessreviews.
+ * CertificateSigningRequest approver — approves the client certificates of kubelets automatically, if RBAC
+ * allows the requester to have one.
+ * Reads: certificatesigningrequests, nodes (cache).
+ * Writes: certificatesigningrequests/approval, subjectaccessreviews.
  */
 import { CertificateSigningRequest, Node, type SubjectAccessReview } from '@kubelab/api';
 import { certificateRequestOfPem } from '@kubelab/api/x509';
@@ -38,8 +39,8 @@ export function approvingController(
       const isServing = signerName === KUBELET_SERVING && approvesServing;
       let why = isServing ? reasonForServing(request) : undefined;
       if (signerName === KUBELET_CLIENT) why = await reasonForClient(request);
-      // Check a recently created request again later. A node that has just joined may send its request before the node's addresses have
-      // reached all caches.
+      // Check a recently created request again later. A node that has just joined may send its request before
+      // the node's addresses have reached all caches.
       if (why === undefined && isServing && isNew(request)) return { requeueAfterMs: 1000 };
       if (why === undefined) return done;
       const condition = { type: 'Approved', reason: 'AutoApproved', message: why };
@@ -56,7 +57,8 @@ export function approvingController(
   async function reasonForClient(request: Cached<CertificateSigningRequest>): Promise<string | undefined> {
     const requested = requestedBy(request);
     if (requested === undefined) return undefined;
-    // Check for a renewal first, because a kubelet that renews its own certificate does not need the broader `nodeclient` permission.
+    // Check for a renewal first, because a kubelet that renews its own certificate does not need the broader
+    // `nodeclient` permission.
     const isOwn = requested.commonName === request.spec.username;
     if (isOwn && (await mayCreate(request, 'selfnodeclient')))
       return 'Auto approving self kubelet client certificate after SubjectAccessReview.';
@@ -82,7 +84,8 @@ export function approvingController(
       const signer = signers.find(({ name }) => name === spec.signerName);
       return signer?.refusal(requested, spec.usages ?? []) === undefined ? requested : undefined;
     } catch {
-      // Do not auto-approve it. If someone approves it manually, the signer reports the problem in its status.
+      // Do not auto-approve it. If someone approves it manually, the signer reports the problem in its
+      // status.
       return undefined;
     }
   }

@@ -1,6 +1,6 @@
 /**
- * CertificateSigningRequest cleaner — deletes requests that are no longer needed. Reads: certificatesigningrequests (cache). Writes:
- * certificatesigningrequests (delete).
+ * CertificateSigningRequest cleaner — deletes requests that are no longer needed. Reads:
+ * certificatesigningrequests (cache). Writes: certificatesigningrequests (delete).
  */
 import { CertificateSigningRequest } from '@kubelab/api';
 import { certificateOfDer, pemBlocks } from '@kubelab/api/x509';

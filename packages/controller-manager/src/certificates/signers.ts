@@ -2,7 +2,10 @@ import type { CertificateRequest } from '@kubelab/api/x509';
 
 type Requested = Omit<CertificateRequest, 'publicKey' | 'signatureProblem'>;
 
-/** The rules of the built-in signers for certificates (upstream: `pkg/apis/certificates` and `pkg/controller/certificates/signer`). */
+/**
+ * The rules of the built-in signers for certificates (upstream: `pkg/apis/certificates` and
+ * `pkg/controller/certificates/signer`).
+ */
 export interface Signer {
   readonly name: string;
   /** Returns the reason why this signer rejects the request, or undefined if the request is acceptable. */
@@ -61,7 +64,10 @@ function areNodes(organizations: readonly string[]): boolean {
   return organizations.length === 1 && organizations[0] === NODES;
 }
 
-/** Returns an error message unless the usages match `wanted`. `key encipherment` is optional, because only RSA keys support it. */
+/**
+ * Returns an error message unless the usages match `wanted`. `key encipherment` is optional, because only RSA
+ * keys support it.
+ */
 function wrongUsages(usages: readonly string[], wanted: readonly string[]): string | undefined {
   const isRight =
     usages.every((usage) => wanted.includes(usage)) &&

@@ -12,7 +12,10 @@ import { signers } from './signers.ts';
 import { hasCondition, withCondition } from './state.ts';
 
 const SECONDS_MIN = 600;
-/** Certificates are backdated. For lifetimes of at least this length, the backdated time counts as part of the lifetime. */
+/**
+ * Certificates are backdated. For lifetimes of at least this length, the backdated time counts as part of the
+ * lifetime.
+ */
 const LONG_LIVED_MS = 8 * 3_600_000;
 
 export function signingController(

@@ -1,7 +1,8 @@
 /**
- * Cluster DNS controller — maintains the Service kube-system/kube-dns and its endpoints, and the Deployment coredns. In
- * kubelab, DNS runs on every node, so the endpoints and the replicas are nodes.
- * Reads: nodes, the Deployment, and the kube-dns Service, Endpoints and EndpointSlices (cache), and the Corefile (live).
+ * Cluster DNS controller — maintains the Service kube-system/kube-dns and its endpoints, and the Deployment
+ * coredns. In kubelab, DNS runs on every node, so the endpoints and the replicas are nodes.
+ * Reads: nodes, the Deployment, and the kube-dns Service, Endpoints and EndpointSlices (cache), and the
+ * Corefile (live).
  * Writes: those objects.
  * Invariants
  *   KUBEDNS-1  endpoints are exactly the InternalIPs of the Ready nodes
@@ -74,7 +75,8 @@ export function clusterDnsController(
     workers: 1,
     watch(enqueue) {
       enqueue(KEY);
-      // Each reconcile scans all nodes, so avoid triggering one for changes to nodes that run no DNS server, such as hollow nodes.
+      // Each reconcile scans all nodes, so avoid triggering one for changes to nodes that run no DNS server,
+      // such as hollow nodes.
       onAny(
         nodes,
         (node) => addresses.some((ip) => dnsEndpoints([node], ipFamilyOf(ip)).length > 0) && enqueue(KEY),
@@ -90,7 +92,8 @@ export function clusterDnsController(
     },
     async reconcile() {
       const service = services.get(KEY) ?? (await make());
-      // If the Service has a selector, it belongs to a DNS add-on that runs its own pods, so do not modify it.
+      // If the Service has a selector, it belongs to a DNS add-on that runs its own pods, so do not modify
+      // it.
       if (service === undefined || service.spec.selector !== undefined) return done;
       for (const [index, address] of addresses.entries())
         await writeSlice(
@@ -106,15 +109,16 @@ export function clusterDnsController(
       const mustInstall = servers.length > 0 && marks[INSTALLED] === undefined;
       if (mustInstall) await install(service, servers.length);
       await writeDeployment(servers);
-      // This is last, so that a ConfigMap that cannot be changed blocks nothing. `install` causes another reconcile.
+      // This is last, so that a ConfigMap that cannot be changed blocks nothing. `install` causes another
+      // reconcile.
       if (!mustInstall && marks[MIGRATED] === undefined) await migrate(service);
       return done;
     },
   };
 
   /**
-   * Creates the DNS Service and the Corefile ConfigMap. The ConfigMap is only created together with the Service, so it is not recreated if
-   * a user deletes it.
+   * Creates the DNS Service and the Corefile ConfigMap. The ConfigMap is only created together with the
+   * Service, so it is not recreated if a user deletes it.
    */
   async function make(): Promise<Cached<Service> | undefined> {
     const service = await ifFree(() => client.create(Service, dnsService(addresses)));

@@ -1,6 +1,7 @@
 /**
- * The Deployment `coredns` of a lab whose nodes run the DNS servers. It has one replica for each server, and no
- * ReplicaSet. `kubectl rollout restart` makes each server restart and then add a condition to the status. Pure.
+ * The Deployment `coredns` of a lab whose nodes run the DNS servers. It has one replica for each server, and
+ * no ReplicaSet. `kubectl rollout restart` makes each server restart and then add a condition to the status.
+ * Pure.
  */
 import { type Deployment, type DeploymentStatus, type NewObject, semanticEqual } from '@kubelab/api';
 import {
@@ -76,7 +77,9 @@ export function dnsStatus(
   };
 }
 
-/** Whether an edit changes something other than the replica count, the volumes and the time of the restart. */
+/**
+ * Whether an edit changes something other than the replica count, the volumes and the time of the restart.
+ */
 export function hasIgnoredEdit(before: Cached<Deployment>, after: Cached<Deployment>): boolean {
   const rest = ({ spec }: Cached<Deployment>) => ({
     ...spec,

@@ -1,6 +1,6 @@
 /**
- * Brings the Corefile of an earlier release into today's form. Any save can bring such a Corefile back, so the mark
- * of this step is on the Service kube-dns, which is saved with it, and not in `lab.json`. Pure.
+ * Brings the Corefile of an earlier release into today's form. Any save can bring such a Corefile back, so
+ * the mark of this step is on the Service kube-dns, which is saved with it, and not in `lab.json`. Pure.
  */
 import { defaultCorefile } from '@kubelab/api/cluster-dns';
 import { type Line, readCorefile } from '@kubelab/api/corefile-syntax';
@@ -8,7 +8,10 @@ import { type Line, readCorefile } from '@kubelab/api/corefile-syntax';
 /** The Service's annotation. Without it, the Corefile may rely on settings that nodes once had built in. */
 export const MIGRATED = 'kubelab.dev/corefile-migrated';
 
-/** Returns the ConfigMap's data. If an edited Corefile has to be rewritten, the original stays under another key. */
+/**
+ * Returns the ConfigMap's data. If an edited Corefile has to be rewritten, the original stays under another
+ * key.
+ */
 export function migratedCorefile(
   data: Readonly<Record<string, string>>,
   clusterDomain: string,

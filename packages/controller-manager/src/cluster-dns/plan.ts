@@ -16,7 +16,8 @@ const LABELS = {
 };
 
 /**
- * Builds the Service that pods use to resolve names. It has no selector, because the DNS servers run directly on every node, not in pods.
+ * Builds the Service that pods use to resolve names. It has no selector, because the DNS servers run directly
+ * on every node, not in pods.
  */
 export function dnsService(clusterIPs: readonly string[]): NewObject<Service> {
   const both =
@@ -29,12 +30,18 @@ export function dnsService(clusterIPs: readonly string[]): NewObject<Service> {
   };
 }
 
-/** Builds the Corefile ConfigMap. As in other clusters, users edit it to add DNS names or to forward domains to other DNS servers. */
+/**
+ * Builds the Corefile ConfigMap. As in other clusters, users edit it to add DNS names or to forward domains
+ * to other DNS servers.
+ */
 export function corefile(clusterDomain: string): NewObject<ConfigMap> {
   return { metadata: { ...COREDNS }, data: { Corefile: defaultCorefile(clusterDomain) } };
 }
 
-/** KUBEDNS-1: returns one endpoint for each Ready node. The DNS server on a node that is not Ready may not respond. */
+/**
+ * KUBEDNS-1: returns one endpoint for each Ready node. The DNS server on a node that is not Ready may not
+ * respond.
+ */
 export function dnsEndpoints(nodes: readonly Cached<Node>[], family: IpFamily = 'IPv4'): Endpoint[] {
   return nodes
     .filter((node) => isNodeReady(node) && node.metadata.deletionTimestamp === undefined)
@@ -50,7 +57,8 @@ export function dnsEndpoints(nodes: readonly Cached<Node>[], family: IpFamily = 
           addresses: [canonicalAddress(address)],
           conditions: { ready: true, serving: true, terminating: false },
           nodeName,
-          // Pods ask their own node's server. Their queries then do not depend on another node, or on its host ports.
+          // Pods ask their own node's server. Their queries then do not depend on another node, or on its
+          // host ports.
           hints: { forNodes: [{ name: nodeName }] },
         },
       ];

@@ -1,5 +1,6 @@
 /**
- * ClusterRole aggregation controller — gives a role with an aggregationRule the rules of all roles that its selectors match.
+ * ClusterRole aggregation controller — gives a role with an aggregationRule the rules of all roles that its
+ * selectors match.
  * Reads: clusterroles (cache). Writes: clusterroles.
  */
 import {

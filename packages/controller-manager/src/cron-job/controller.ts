@@ -2,8 +2,8 @@
  * CronJob controller — starts a Job at each scheduled time.
  * Reads: cronjobs, jobs (cache; live if an active Job is missing there). Writes: jobs, cronjobs/status.
  * Invariants
- *   CRJ-1  each scheduled time starts at most one Job, because the Job's name is derived from that time. A finished Job is only
- *          deleted once the CronJob's cached status records the Job's scheduled time
+ *   CRJ-1  each scheduled time starts at most one Job, because the Job's name is derived from that time. A
+ *          finished Job is only deleted once the CronJob's cached status records the Job's scheduled time
  *   CRJ-2  with concurrencyPolicy Forbid, at most one Job runs
  *   CRJ-3  if several scheduled times were missed, only the latest one starts a Job
  */
@@ -80,15 +80,18 @@ export function cronJobController({ client, informers, events, clock }: Controll
     } finally {
       wasUpToDate = await writeStatus(cron, own, progress);
     }
-    // CRJ-1: delete finished Jobs only if the CronJob's status did not need an update. If the status was just written, that write triggers
-    // another reconcile, which deletes the Jobs.
+    // CRJ-1: delete finished Jobs only if the CronJob's status did not need an update. If the status was just
+    // written, that write triggers another reconcile, which deletes the Jobs.
     if (wasUpToDate) await allOrThrow(plan.forget.map((job) => removeJob(cron, job)));
     if (plan.nextMs === undefined && unseen.length === 0) return done;
     const waitMaxMs = unseen.length > 0 ? UNSEEN_RETRY_MS : WAIT_MAX_MS;
     return { requeueAfterMs: Math.max(1, Math.min(waitMaxMs, (plan.nextMs ?? Infinity) - clock.now())) };
   }
 
-  /** CRJ-2: reads the active Jobs that the cache does not show from the API server, because the cache may be stale. */
+  /**
+   * CRJ-2: reads the active Jobs that the cache does not show from the API server, because the cache may be
+   * stale.
+   */
   async function unseenJobs(cron: CachedCronJob, cached: readonly Cached<Job>[]): Promise<Job[]> {
     const { namespace, uid } = cron.metadata;
     const unseen: Job[] = [];
@@ -114,8 +117,8 @@ export function cronJobController({ client, informers, events, clock }: Controll
   }
 
   /**
-   * Calls `planCronJob`. If the schedule or time zone is invalid, records an event and returns undefined. The sync is not retried, so the
-   * error is reported once per change.
+   * Calls `planCronJob`. If the schedule or time zone is invalid, records an event and returns undefined. The
+   * sync is not retried, so the error is reported once per change.
    */
   function tryPlan(cron: CachedCronJob, own: readonly Cached<Job>[]): CronPlan | undefined {
     try {
@@ -170,7 +173,8 @@ export function cronJobController({ client, informers, events, clock }: Controll
         name,
         namespace,
         uid,
-        // Keep the Job's resourceVersion as it was first recorded, so that changes to the Job do not cause writes to the CronJob's status.
+        // Keep the Job's resourceVersion as it was first recorded, so that changes to the Job do not cause
+        // writes to the CronJob's status.
         resourceVersion:
           cron.status?.active?.find((ref) => ref.uid === uid)?.resourceVersion ?? resourceVersion,
       }))

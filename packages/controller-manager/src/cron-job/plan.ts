@@ -15,7 +15,10 @@ import { copyOf, type Cached, timeMs } from '../shared/objects.ts';
 export type CachedCronJob = Cached<CronJob>;
 type CachedJob = Cached<Job>;
 
-/** CRJ-3: the maximum number of missed schedule times to count. There can be very many, for example after the clock has jumped. */
+/**
+ * CRJ-3: the maximum number of missed schedule times to count. There can be very many, for example after the
+ * clock has jumped.
+ */
 const MISSED_TIMES_MAX = 100;
 const INSTANTIATED = 'cronjob.kubernetes.io/instantiate';
 const SCHEDULED_AT = 'batch.kubernetes.io/cronjob-scheduled-timestamp';
@@ -90,7 +93,10 @@ export function planCronJob(
   return { ...waiting, dueMs, replace, ...(missedCount > MISSED_TIMES_MAX ? { event: tooMany } : {}) };
 }
 
-/** Finds the most recent scheduled time that has passed without starting a Job. Earlier missed times are skipped. */
+/**
+ * Finds the most recent scheduled time that has passed without starting a Job. Earlier missed times are
+ * skipped.
+ */
 function lastMissed(
   cron: CachedCronJob,
   schedule: CronSchedule,
@@ -115,7 +121,10 @@ function lastMissed(
   return dueMs === undefined ? { missedCount, sinceMs } : { dueMs, missedCount, sinceMs };
 }
 
-/** Finds the latest scheduled time by searching backwards from now in doubling steps, instead of iterating over all missed times. */
+/**
+ * Finds the latest scheduled time by searching backwards from now in doubling steps, instead of iterating
+ * over all missed times.
+ */
 function latestBefore(schedule: CronSchedule, sinceMs: number, nowMs: number): number {
   for (let backMs = 60_000; nowMs - backMs > sinceMs; backMs *= 2) {
     let at = schedule.next(nowMs - backMs);
@@ -131,7 +140,10 @@ function latestBefore(schedule: CronSchedule, sinceMs: number, nowMs: number): n
   return sinceMs;
 }
 
-/** CRJ-1: returns a deterministic Job name for a scheduled time, so that each scheduled time starts only one Job. */
+/**
+ * CRJ-1: returns a deterministic Job name for a scheduled time, so that each scheduled time starts only one
+ * Job.
+ */
 export function jobName(cron: CachedCronJob, scheduledMs: number): string {
   return `${cron.metadata.name}-${Math.floor(scheduledMs / 60_000)}`;
 }

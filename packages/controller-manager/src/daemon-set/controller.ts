@@ -6,7 +6,8 @@
  *   DS-1  at most one live pod of a DaemonSet on a node; none on a node that does not match
  *   DS-2  an update deletes no more available daemon pods than maxUnavailable allows
  *   DS-3  at most BURST_PODS_MAX creates and as many deletes per reconcile
- *   DS-4  with maxSurge, a working daemon pod is only deleted after its replacement on the node has become available
+ *   DS-4  with maxSurge, a working daemon pod is only deleted after its replacement on the node has become
+ *         available
  */
 import { DaemonSet, labelSelectorMatcher, Node, objectKey, semanticEqual } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
@@ -27,8 +28,8 @@ import {
 
 const WORKERS = 2;
 /**
- * The API server stores the pod template's generation in this DaemonSet annotation. Each pod has the generation in its `POD_GENERATION`
- * label.
+ * The API server stores the pod template's generation in this DaemonSet annotation. Each pod has the
+ * generation in its `POD_GENERATION` label.
  */
 const TEMPLATE_GENERATION = 'deprecated.daemonset.template.generation';
 const POD_GENERATION = 'pod-template-generation';

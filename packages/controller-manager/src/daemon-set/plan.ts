@@ -55,7 +55,10 @@ function tolerationsOf(template: Cached<PodTemplateSpec>): Toleration[] {
   return [...own, ...added.filter((toleration) => !isPresent(toleration))];
 }
 
-/** Returns the pod template for one node. Node affinity ensures that the scheduler can only place the pod on that node. */
+/**
+ * Returns the pod template for one node. Node affinity ensures that the scheduler can only place the pod on
+ * that node.
+ */
 export function templateForNode(
   template: Cached<PodTemplateSpec>,
   node: string,
@@ -121,8 +124,8 @@ export interface DaemonPlan {
 }
 
 /**
- * Plans one daemon pod for each node that needs one, and none on other nodes (DS-1). Then plans the rolling update within its limits
- * (DS-2).
+ * Plans one daemon pod for each node that needs one, and none on other nodes (DS-1). Then plans the rolling
+ * update within its limits (DS-2).
  */
 export function planDaemons(
   set: CachedDaemonSet,
@@ -157,7 +160,8 @@ export function planDaemons(
       if (waitMs <= 0) replaced.push(pod);
       else retryMs = Math.min(retryMs, waitMs);
     }
-    // A terminating daemon pod still uses the node's ports and names, so without `maxSurge` its replacement waits until it is gone.
+    // A terminating daemon pod still uses the node's ports and names, so without `maxSurge` its replacement
+    // waits until it is gone.
     const isFree = maxSurge > 0 ? here.every(isTerminating) : here.length === 0;
     if (fit === 'run' && isFree) createOn.push(node.metadata.name);
   }
@@ -177,8 +181,8 @@ export function planDaemons(
 }
 
 /**
- * Returns the daemon pods on a node that exceed the limit. A node normally keeps one pod. With `maxSurge`, it may keep one old pod and one
- * new pod.
+ * Returns the daemon pods on a node that exceed the limit. A node normally keeps one pod. With `maxSurge`, it
+ * may keep one old pod and one new pod.
  */
 function surplus(set: CachedDaemonSet, active: readonly CachedPod[], hash: string): CachedPod[] {
   const sorted = active.toSorted(byCreation);
@@ -203,7 +207,8 @@ interface Rollout {
 }
 
 /**
- * Plans a rolling update with `maxSurge`: the new pod starts alongside the old pod, which is deleted once the new pod is available (DS-4).
+ * Plans a rolling update with `maxSurge`: the new pod starts alongside the old pod, which is deleted once the
+ * new pod is available (DS-4).
  */
 function surge(
   { set, nodes, byNode, hash, isAvailable }: Rollout,
@@ -212,7 +217,10 @@ function surge(
   const remove: CachedPod[] = [];
   const broken: string[] = [];
   const working: string[] = [];
-  /** Available old pods on nodes that get no new pod. They are deleted while more pods are available than the set needs. */
+  /**
+   * Available old pods on nodes that get no new pod. They are deleted while more pods are available than the
+   * set needs.
+   */
   const leaving: CachedPod[] = [];
   let surging = 0;
   let spare = 0;
@@ -237,7 +245,8 @@ function surge(
 }
 
 /**
- * Returns the pods with an old template that may be deleted now: all unavailable ones, and as many available ones as maxUnavailable allows.
+ * Returns the pods with an old template that may be deleted now: all unavailable ones, and as many available
+ * ones as maxUnavailable allows.
  */
 function outdated({ set, nodes, byNode, hash, isAvailable }: Rollout): CachedPod[] {
   if (set.spec.updateStrategy?.type === 'OnDelete') return [];
@@ -249,7 +258,8 @@ function outdated({ set, nodes, byNode, hash, isAvailable }: Rollout): CachedPod
   const working: CachedPod[] = [];
   for (const node of nodes) {
     const pod = (byNode.get(node.metadata.name) ?? []).filter(isPodActive).toSorted(byCreation)[0];
-    // A node whose fit is `stay` may keep its pod but must not get a new one. An outdated pod there is deleted without a replacement.
+    // A node whose fit is `stay` may keep its pod but must not get a new one. An outdated pod there is
+    // deleted without a replacement.
     const fit = fitOf(set, node);
     if (fit === 'never' || (fit === 'stay' && pod === undefined)) continue;
     if (pod === undefined || !isAvailable(pod)) unavailable++;

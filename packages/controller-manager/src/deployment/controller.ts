@@ -5,8 +5,8 @@
  * Invariants
  *   DEP-1  one ReplicaSet per template: its name is the template's hash, so a repeated create
  *          cannot make a duplicate
- *   DEP-2  the ReplicaSets' sizes never add up to more than replicas + maxSurge, and scaling down never reduces the number of
- *          available pods below replicas - maxUnavailable
+ *   DEP-2  the ReplicaSets' sizes never add up to more than replicas + maxSurge, and scaling down never
+ *          reduces the number of available pods below replicas - maxUnavailable
  */
 import {
   controllerOf,
@@ -50,7 +50,8 @@ export function deploymentController({ client, informers, events, clock }: Contr
       onOwned(sets, deployments, Deployment, enqueue, (deployment, set) =>
         matcherOf(deployment).matches(set.metadata.labels),
       );
-      // Only the Recreate strategy depends on individual pods, because it waits until the last old pod is gone.
+      // Only the Recreate strategy depends on individual pods, because it waits until the last old pod is
+      // gone.
       pods.addHandler({
         onDelete: (pod) => {
           const set = sets.get(objectKey({ metadata: { ...pod.metadata, name: controllerOf(pod)?.name } }));
@@ -86,8 +87,8 @@ export function deploymentController({ client, informers, events, clock }: Contr
       await allOrThrow(plan.updates.map((draft) => updateSet(deployment, draft)));
       await allOrThrow(plan.forget.map((set) => deleteSeen(client, ReplicaSet, set)));
     } catch (error) {
-      // Update the Deployment's status even though a ReplicaSet write failed, because that error may keep recurring. A conflict is the
-      // exception, since the next reconcile resolves it.
+      // Update the Deployment's status even though a ReplicaSet write failed, because that error may keep
+      // recurring. A conflict is the exception, since the next reconcile resolves it.
       if (!isStatus(error, 'Conflict')) await writeStatus(deployment, plan.status);
       throw error;
     }
@@ -128,8 +129,9 @@ export function deploymentController({ client, informers, events, clock }: Contr
   }
 
   /**
-   * Handles a ReplicaSet name that is already taken. Either the cache is stale and this ReplicaSet already exists, or another template has
-   * the same hash. In the second case, `collisionCount` is incremented (DEP-1).
+   * Handles a ReplicaSet name that is already taken. Either the cache is stale and this ReplicaSet already
+   * exists, or another template has the same hash. In the second case, `collisionCount` is incremented
+   * (DEP-1).
    */
   async function resolveCollision(deployment: CachedDeployment, name: string): Promise<void> {
     const live = await client.get(ReplicaSet, { name, namespace: deployment.metadata.namespace });
@@ -160,7 +162,8 @@ export function deploymentController({ client, informers, events, clock }: Contr
   }
 
   /**
-   * Writes the status together with the revision annotation. Writing the annotation separately would increment the Deployment's generation.
+   * Writes the status together with the revision annotation. Writing the annotation separately would
+   * increment the Deployment's generation.
    */
   async function writeStatus(
     deployment: CachedDeployment,

@@ -7,18 +7,21 @@ export type CachedSet = Cached<ReplicaSet>;
 export const REVISION = 'deployment.kubernetes.io/revision';
 export const REVISION_HISTORY = 'deployment.kubernetes.io/revision-history';
 /**
- * The annotation that records the Deployment's replica count when the ReplicaSet was last scaled. If the current count differs, the user
- * has scaled the Deployment.
+ * The annotation that records the Deployment's replica count when the ReplicaSet was last scaled. If the
+ * current count differs, the user has scaled the Deployment.
  */
 export const DESIRED_REPLICAS = 'deployment.kubernetes.io/desired-replicas';
 /**
- * The annotation that records `desired-replicas` plus the allowed surge, as of when the ReplicaSet was last scaled. Proportional scaling is
- * based on this value.
+ * The annotation that records `desired-replicas` plus the allowed surge, as of when the ReplicaSet was last
+ * scaled. Proportional scaling is based on this value.
  */
 export const MAX_REPLICAS = 'deployment.kubernetes.io/max-replicas';
 export const POD_TEMPLATE_HASH = 'pod-template-hash';
 
-/** The planned state of one ReplicaSet. If it differs from `set` after planning, the ReplicaSet is changed with one conditional update. */
+/**
+ * The planned state of one ReplicaSet. If it differs from `set` after planning, the ReplicaSet is changed
+ * with one conditional update.
+ */
 export interface SetDraft {
   readonly set: CachedSet;
   replicas: number;
@@ -44,7 +47,10 @@ export function isChanged(draft: SetDraft): boolean {
   );
 }
 
-/** Scales a ReplicaSet, and records the Deployment's desired and maximum replica counts in the ReplicaSet's annotations. */
+/**
+ * Scales a ReplicaSet, and records the Deployment's desired and maximum replica counts in the ReplicaSet's
+ * annotations.
+ */
 export function scaleTo(draft: SetDraft, deployment: CachedDeployment, replicas: number): void {
   draft.replicas = replicas;
   Object.assign(draft.annotations, sizeAnnotations(deployment));
@@ -63,8 +69,8 @@ export function totalReplicas(drafts: readonly SetDraft[]): number {
 }
 
 /**
- * Returns how many available pods will remain once the ReplicaSet has reached its planned size. Upstream uses `status.availableReplicas`
- * directly, which may count pods that are about to be deleted.
+ * Returns how many available pods will remain once the ReplicaSet has reached its planned size. Upstream uses
+ * `status.availableReplicas` directly, which may count pods that are about to be deleted.
  */
 export function availableAfterScaling(draft: SetDraft): number {
   return Math.min(draft.replicas, draft.set.status?.availableReplicas ?? 0);

@@ -44,7 +44,10 @@ export interface DeploymentView {
   readonly deployment: CachedDeployment;
   /** All ReplicaSets of the Deployment. */
   readonly sets: readonly CachedSet[];
-  /** Returns the pods of a ReplicaSet. Only the `Recreate` strategy needs this, because it waits until the old pods are gone. */
+  /**
+   * Returns the pods of a ReplicaSet. Only the `Recreate` strategy needs this, because it waits until the old
+   * pods are gone.
+   */
   readonly podsOf: (set: CachedSet) => readonly Cached<Pod>[];
 }
 
@@ -101,8 +104,8 @@ export function planDeployment(view: DeploymentView, nowMs: number): DeploymentP
 }
 
 /**
- * Plans one step of a rolling update. `fresh` is the ReplicaSet with the Deployment's current template. If there is none yet, this function
- * returns the ReplicaSet to create.
+ * Plans one step of a rolling update. `fresh` is the ReplicaSet with the Deployment's current template. If
+ * there is none yet, this function returns the ReplicaSet to create.
  */
 function planRollingUpdate(
   { deployment }: DeploymentView,
@@ -112,11 +115,15 @@ function planRollingUpdate(
   const oldSets = old.map((draft) => draft.set);
   if (fresh === undefined)
     return newReplicaSet(deployment, oldSets, newSetReplicas(deployment, 0, totalReplicas(old)));
-  planRolling(deployment, fresh, old); // Scales the new ReplicaSet up by one step, or scales the old ones down.
+  // Scales the new ReplicaSet up by one step, or scales the old ones down.
+  planRolling(deployment, fresh, old);
   return undefined;
 }
 
-/** Like `planRollingUpdate`, for the `Recreate` strategy, which creates no new pod until the last old one is gone. */
+/**
+ * Like `planRollingUpdate`, for the `Recreate` strategy, which creates no new pod until the last old one is
+ * gone.
+ */
 function planRecreate(
   { deployment, podsOf }: DeploymentView,
   fresh: SetDraft | undefined,
@@ -137,8 +144,8 @@ function hasRunningPods(sets: readonly CachedSet[], podsOf: DeploymentView['pods
 }
 
 /**
- * Adds a `Progressing` condition to report that an existing ReplicaSet was found. Does nothing if the status already has a `Progressing`
- * condition.
+ * Adds a `Progressing` condition to report that an existing ReplicaSet was found. Does nothing if the status
+ * already has a `Progressing` condition.
  */
 function noteFound(status: DeploymentStatus, set: CachedSet, nowMs: number): DeploymentStatus {
   const conditions = status.conditions ?? [];

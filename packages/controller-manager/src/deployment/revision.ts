@@ -34,7 +34,8 @@ interface Revised {
 }
 
 /**
- * Parses the revision annotation as a bigint, because upstream uses 64 bits and users may set revisions above `Number.MAX_SAFE_INTEGER`.
+ * Parses the revision annotation as a bigint, because upstream uses 64 bits and users may set revisions above
+ * `Number.MAX_SAFE_INTEGER`.
  */
 export function revisionOf(object: Revised): bigint {
   const revision = object.metadata.annotations?.[REVISION] ?? '';
@@ -67,8 +68,9 @@ function withoutHash(template: Cached<PodTemplateSpec> | undefined): unknown {
 }
 
 /**
- * Copies the Deployment's annotations to the new ReplicaSet, and gives that ReplicaSet the highest revision number. If a rollback reuses an
- * old ReplicaSet, the revision numbers that it had before are recorded in an annotation.
+ * Copies the Deployment's annotations to the new ReplicaSet, and gives that ReplicaSet the highest revision
+ * number. If a rollback reuses an old ReplicaSet, the revision numbers that it had before are recorded in an
+ * annotation.
  */
 export function syncRevision(
   draft: SetDraft,
@@ -94,7 +96,10 @@ function inheritedAnnotations(deployment: CachedDeployment): Record<string, stri
   );
 }
 
-/** Builds the ReplicaSet for a new template. Its name is derived from the template hash, so that it cannot be created twice. */
+/**
+ * Builds the ReplicaSet for a new template. Its name is derived from the template hash, so that it cannot be
+ * created twice.
+ */
 export function newReplicaSet(
   deployment: CachedDeployment,
   oldSets: readonly CachedSet[],

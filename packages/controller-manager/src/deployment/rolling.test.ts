@@ -85,7 +85,10 @@ test("if no ReplicaSet matches the Deployment's template yet, scaling up adds to
   );
 });
 
-/** A simulated cluster that applies each Deployment plan immediately. Between passes, ReplicaSets and pods change and fail at random. */
+/**
+ * A simulated cluster that applies each Deployment plan immediately. Between passes, ReplicaSets and pods
+ * change and fail at random.
+ */
 class Rollout {
   readonly deployment: Deployment;
   readonly #random: Random;
@@ -102,8 +105,8 @@ class Rollout {
     return sum(this.sets, (set) => set.spec.replicas ?? 0);
   }
   /**
-   * Returns how many pods will still be available once each ReplicaSet has scaled down. Assumes that a ReplicaSet deletes its unavailable
-   * pods first.
+   * Returns how many pods will still be available once each ReplicaSet has scaled down. Assumes that a
+   * ReplicaSet deletes its unavailable pods first.
    */
   available(): number {
     return sum(this.sets, (set) => Math.min(set.spec.replicas ?? 0, set.status?.availableReplicas ?? 0));
@@ -146,8 +149,8 @@ class Rollout {
   }
 
   /**
-   * Simulates one step of the ReplicaSet controller and the kubelets, in which they complete a random part of their pending work. If
-   * `mayFail` is true, a pod may also become unavailable.
+   * Simulates one step of the ReplicaSet controller and the kubelets, in which they complete a random part of
+   * their pending work. If `mayFail` is true, a pod may also become unavailable.
    */
   world(mayFail: boolean): void {
     for (const set of this.sets) {

@@ -1,4 +1,7 @@
-/** Scales a Deployment proportionally during a rollout or a pause, so that every ReplicaSet keeps its share of the pods. */
+/**
+ * Scales a Deployment proportionally during a rollout or a pause, so that every ReplicaSet keeps its share of
+ * the pods.
+ */
 import { compareText } from '@kubelab/component-base/text';
 import { byCreation } from '../shared/objects.ts';
 import {
@@ -40,8 +43,9 @@ export function planScaling(
 }
 
 /**
- * Returns the ReplicaSet that should get all replicas. This is the active ReplicaSet, meaning the one that has replicas. If none is active,
- * it is the new ReplicaSet, or else the most recent old one. Returns undefined if several are active.
+ * Returns the ReplicaSet that should get all replicas. This is the active ReplicaSet, meaning the one that
+ * has replicas. If none is active, it is the new ReplicaSet, or else the most recent old one. Returns
+ * undefined if several are active.
  */
 function activeOrLatest(fresh: SetDraft | undefined, old: readonly SetDraft[]): SetDraft | undefined {
   const all = fresh === undefined ? old : [...old, fresh];
@@ -79,7 +83,10 @@ function scaleProportionally(deployment: CachedDeployment, all: readonly SetDraf
   if (largest !== undefined) scaleTo(largest, deployment, Math.max(0, largest.replicas + toAdd - added));
 }
 
-/** Returns this ReplicaSet's proportional share of `left`, the number of pods that remain to be added (or removed, if negative). */
+/**
+ * Returns this ReplicaSet's proportional share of `left`, the number of pods that remain to be added (or
+ * removed, if negative).
+ */
 function proportion(deployment: CachedDeployment, draft: SetDraft, left: number): number {
   const wanted = wantedReplicas(deployment);
   if (wanted === 0) return -draft.replicas;

@@ -19,7 +19,10 @@ export const reasons = {
   resumed: 'DeploymentResumed',
 } as const;
 
-/** Computes the replica counts across all ReplicaSets, and the resulting `Available` condition. Other conditions are unchanged. */
+/**
+ * Computes the replica counts across all ReplicaSets, and the resulting `Available` condition. Other
+ * conditions are unchanged.
+ */
 export function countStatus(
   deployment: CachedDeployment,
   newSet: CachedSet | undefined,
@@ -59,8 +62,8 @@ export function progressing(status: 'True' | 'False' | 'Unknown', reason: string
 }
 
 /**
- * Sets a condition. An existing condition with the same status and reason is left unchanged, unless `evenIfSame` is set.
- * `lastTransitionTime` only changes when the status does.
+ * Sets a condition. An existing condition with the same status and reason is left unchanged, unless
+ * `evenIfSame` is set. `lastTransitionTime` only changes when the status does.
  */
 export function withCondition(
   conditions: Conditions,
@@ -96,7 +99,9 @@ function isProgressing(deployment: CachedDeployment, status: DeploymentStatus): 
   );
 }
 
-/** Updates the `Progressing` and `ReplicaFailure` conditions of a rollout (upstream's `syncRolloutStatus`). */
+/**
+ * Updates the `Progressing` and `ReplicaFailure` conditions of a rollout (upstream's `syncRolloutStatus`).
+ */
 export function withProgress(
   deployment: CachedDeployment,
   status: DeploymentStatus,
@@ -153,7 +158,10 @@ function isTimedOut(
   return deadlineMs !== undefined && timeMs(current.lastUpdateTime) + deadlineMs < nowMs;
 }
 
-/** Returns the time in ms until a rollout exceeds its progress deadline, or undefined if no deadline is pending. */
+/**
+ * Returns the time in ms until a rollout exceeds its progress deadline, or undefined if no deadline is
+ * pending.
+ */
 export function msUntilStuck(
   deployment: CachedDeployment,
   status: DeploymentStatus,
@@ -166,7 +174,10 @@ export function msUntilStuck(
   return Math.max(0, timeMs(current.lastUpdateTime) + deadlineMs - nowMs) + 1000;
 }
 
-/** Records in `Progressing` that the Deployment was paused or resumed, so that the pause does not count towards the deadline. */
+/**
+ * Records in `Progressing` that the Deployment was paused or resumed, so that the pause does not count
+ * towards the deadline.
+ */
 export function withPause(deployment: CachedDeployment, conditions: Conditions, nowMs: number): Conditions {
   const current = getCondition(conditions, 'Progressing');
   if (progressDeadlineMs(deployment) === undefined || current?.reason === reasons.timedOut) return conditions;

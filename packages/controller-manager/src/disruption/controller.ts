@@ -1,9 +1,11 @@
 /**
- * Disruption controller — writes to the status of a PodDisruptionBudget how many of its pods may be evicted now.
+ * Disruption controller — writes to the status of a PodDisruptionBudget how many of its pods may be evicted
+ * now.
  * Reads: poddisruptionbudgets, pods and the controllers of pods (cache).
  * Writes: poddisruptionbudgets/status, pods/status (`stale-conditions.ts`).
  * Invariants
- *   PDB-1  disruptionsAllowed is never more than currentHealthy - desiredHealthy; if the state is unclear, it is 0
+ *   PDB-1  disruptionsAllowed is never more than currentHealthy - desiredHealthy; if the state is unclear, it
+ *          is 0
  *   PDB-2  for a controller of any kind, the expected number of pods comes from its `scale` subresource
  */
 import {
@@ -75,8 +77,8 @@ export function disruptionController(deps: ControllerDeps): ControllerSpec {
   };
 
   /**
-   * Sums the desired replicas of the pods' controllers, counting each controller once. Pods without a controller are not counted, because
-   * nothing would replace them.
+   * Sums the desired replicas of the pods' controllers, counting each controller once. Pods without a
+   * controller are not counted, because nothing would replace them.
    */
   async function expected(
     budget: CachedBudget,

@@ -20,8 +20,8 @@ interface OwnerScale {
 }
 
 /**
- * Returns a function that looks up the desired replica count of a pod's controller: from the cache for known kinds, and from the scale
- * subresource for other kinds (PDB-2).
+ * Returns a function that looks up the desired replica count of a pod's controller: from the cache for known
+ * kinds, and from the scale subresource for other kinds (PDB-2).
  */
 export function ownerScales({ client, informers, clock }: ControllerDeps) {
   const sets = informers.of(ReplicaSet);

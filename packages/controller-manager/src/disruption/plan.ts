@@ -23,7 +23,10 @@ export interface BudgetView {
   readonly nowText: string;
 }
 
-/** Computes how many pods may be evicted now (PDB-1: evictions never take the healthy count below desiredHealthy). */
+/**
+ * Computes how many pods may be evicted now (PDB-1: evictions never take the healthy count below
+ * desiredHealthy).
+ */
 export function budgetStatus({ budget, pods, expectedCount, nowMs, nowText }: BudgetView): BudgetStatus {
   const disruptedPods = stillDisrupted(budget, pods, nowMs);
   const alive = pods.filter((pod) => pod.metadata.deletionTimestamp === undefined);
@@ -51,8 +54,8 @@ export function budgetStatus({ budget, pods, expectedCount, nowMs, nowText }: Bu
 }
 
 /**
- * Returns the SyncFailed status, which allows no evictions because the expected number of pods is unknown. The counts and
- * `observedGeneration` remain those of the last successful pass.
+ * Returns the SyncFailed status, which allows no evictions because the expected number of pods is unknown.
+ * The counts and `observedGeneration` remain those of the last successful pass.
  */
 export function failedStatus({ budget, nowText }: BudgetView, message: string): BudgetStatus {
   const {
@@ -83,7 +86,10 @@ function conditionsWith(verdict: typeof SUFFICIENT, { metadata, status }: Cached
   return setCondition<Condition>(old, { type: 'DisruptionAllowed', ...seen, ...verdict }, now);
 }
 
-/** Returns the `disruptedPods` entries to retain: recently allowed evictions whose pods are not yet marked for deletion. */
+/**
+ * Returns the `disruptedPods` entries to retain: recently allowed evictions whose pods are not yet marked for
+ * deletion.
+ */
 function stillDisrupted(
   budget: CachedBudget,
   pods: readonly CachedPod[],

@@ -1,6 +1,7 @@
 /**
- * Resets the `DisruptionTarget` condition of a pod that was never deleted. Whoever evicts or preempts a pod sets the condition first, and
- * may fail before it deletes the pod. A Job's failure policy would later mistake the pod's own failure for a disruption.
+ * Resets the `DisruptionTarget` condition of a pod that was never deleted. Whoever evicts or preempts a pod
+ * sets the condition first, and may fail before it deletes the pod. A Job's failure policy would later
+ * mistake the pod's own failure for a disruption.
  */
 import { getCondition, isPodActive, Pod } from '@kubelab/api';
 import { type ControllerDeps, done, type Result } from '@kubelab/client';
@@ -11,7 +12,10 @@ import { ifThere, patchSeen } from '../shared/writes.ts';
 
 const STALE_MS = 120_000;
 
-/** Returns the condition if the pod is still waiting to be deleted. The kubelet terminates pods without deleting them. */
+/**
+ * Returns the condition if the pod is still waiting to be deleted. The kubelet terminates pods without
+ * deleting them.
+ */
 export function pendingDisruption(pod: CachedPod) {
   const target = getCondition(pod.status?.conditions, 'DisruptionTarget');
   const isPending = target?.status === 'True' && target.reason !== 'TerminationByKubelet' && isPodActive(pod);

@@ -1,9 +1,10 @@
 /**
- * EndpointSlice mirroring controller — copies manually created Endpoints of a Service without a selector to slices, because proxies and DNS
- * only use slices.
+ * EndpointSlice mirroring controller — copies manually created Endpoints of a Service without a selector to
+ * slices, because proxies and DNS only use slices.
  * Reads: endpoints, services, endpointslices (cache). Writes: endpointslices.
  * Invariants
- *   EPM-1  only Endpoints of a Service without a selector are mirrored, and never those whose author manages the EndpointSlices itself
+ *   EPM-1  only Endpoints of a Service without a selector are mirrored, and never those whose author manages
+ *          the EndpointSlices itself
  */
 import {
   Endpoints,
@@ -30,8 +31,8 @@ const SKIP_MIRROR = 'endpointslice.kubernetes.io/skip-mirror';
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 const KEPT_BY = 'endpoints.kubernetes.io/managed-by';
 /**
- * The name of the cluster DNS controller. It writes its own EndpointSlices, so its Endpoints must not be mirrored. The SKIP_MIRROR label is
- * not enough, because Endpoints created by earlier versions lack it.
+ * The name of the cluster DNS controller. It writes its own EndpointSlices, so its Endpoints must not be
+ * mirrored. The SKIP_MIRROR label is not enough, because Endpoints created by earlier versions lack it.
  */
 const CLUSTER_DNS = 'cluster-dns-controller';
 const ADDRESSES_MAX = 1000;
@@ -100,8 +101,8 @@ function isMirrored(source: Cached<Endpoints>, service: Cached<Service> | undefi
 type MirrorSlice = NewObject<EndpointSlice> & { metadata: { name: string } };
 
 /**
- * Builds one EndpointSlice for each group of ports and address family. A slice's name is derived from the group's index and the family, so
- * the same Endpoints object always yields the same slices.
+ * Builds one EndpointSlice for each group of ports and address family. A slice's name is derived from the
+ * group's index and the family, so the same Endpoints object always yields the same slices.
  */
 function mirror(source: Cached<Endpoints>): MirrorSlice[] {
   const { name, namespace, labels } = source.metadata;

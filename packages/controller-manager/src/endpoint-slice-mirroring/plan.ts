@@ -7,7 +7,10 @@ interface PortGroup {
   readonly endpoints: readonly Endpoint[];
 }
 
-/** Regroups subsets so that each port appears once, with all of its addresses. Ports that have the same addresses form one group. */
+/**
+ * Regroups subsets so that each port appears once, with all of its addresses. Ports that have the same
+ * addresses form one group.
+ */
 export function portGroups(subsets: readonly Cached<EndpointSubset>[]): PortGroup[] {
   const byPort = new Map<string, { ports: PortGroup['ports']; endpoints: Map<string, Endpoint> }>();
   for (const subset of subsets) {

@@ -1,11 +1,11 @@
 /**
- * EndpointSlice controller — maintains the slices of a Service with a selector: the addresses of its pods, and whether they can receive
- * traffic.
+ * EndpointSlice controller — maintains the slices of a Service with a selector: the addresses of its pods,
+ * and whether they can receive traffic.
  * Reads: services, pods, nodes, endpointslices (cache). Writes: endpointslices.
  * Invariants
  *   EPS-1  at most ENDPOINTS_MAX endpoints per slice
- *   EPS-2  the name of a new slice is derived from the Service and a number, so that an outdated cache cannot create the
- *          same slice twice
+ *   EPS-2  the name of a new slice is derived from the Service and a number, so that an outdated cache cannot
+ *          create the same slice twice
  */
 import {
   EndpointSlice,
@@ -49,7 +49,10 @@ export function endpointSliceController({ client, informers, events }: Controlle
   const podsOn = indexByNode(pods);
   const selection = serviceSelection(services, pods);
   const triggerTimes = new TriggerTimes();
-  /** For each Service, the last reported reason why it has no topology hints, or an empty string if it has hints. */
+  /**
+   * For each Service, the last reported reason why it has no topology hints, or an empty string if it has
+   * hints.
+   */
   const reportedProblems = new Map<ObjectKey, string>();
   const serviceKeyOf = (slice: CachedSlice) =>
     objectKey({ metadata: { namespace: slice.metadata.namespace, name: serviceNameOf(slice) } });
@@ -107,8 +110,8 @@ export function endpointSliceController({ client, informers, events }: Controlle
   }
 
   /**
-   * Requeues Services when nodes change. Adding or deleting a node affects the Services that select its pods. It also affects topology
-   * hints, which depend on each zone's share of the cluster's CPU.
+   * Requeues Services when nodes change. Adding or deleting a node affects the Services that select its pods.
+   * It also affects topology hints, which depend on each zone's share of the cluster's CPU.
    */
   function watchNodes(enqueue: Enqueue): void {
     const factsOf = ({ metadata, status }: DeepReadonly<Node>) => [
@@ -170,7 +173,8 @@ export function endpointSliceController({ client, informers, events }: Controlle
         ...plan.update.map(({ slice, ...content }) => write(slice, content)),
         ...relabel.map((slice) => write(slice, slice)),
       ]);
-      // Stop at the first failure. With an outdated cache, a later slice could repeat an existing one's endpoints.
+      // Stop at the first failure. With an outdated cache, a later slice could repeat an existing one's
+      // endpoints.
       for (const slice of plan.create) await create(slice);
       await allOrThrow(plan.remove.map((slice) => deleteSeen(client, EndpointSlice, slice)));
     } catch (error) {

@@ -49,8 +49,9 @@ export interface SlicePlan {
 }
 
 /**
- * Plans a Service's EndpointSlices with as few writes as possible. Existing endpoints stay in their slice. New endpoints are added first to
- * slices that need an update anyway, then to other slices with room, and then to new slices.
+ * Plans a Service's EndpointSlices with as few writes as possible. Existing endpoints stay in their slice.
+ * New endpoints are added first to slices that need an update anyway, then to other slices with room, and
+ * then to new slices.
  */
 export function planSlices(
   service: CachedService,
@@ -168,7 +169,10 @@ function wantedGroups(
   return { groups, hintProblem };
 }
 
-/** Sets zone hints on all ready endpoints of one family. If that is impossible, sets none and returns the reason. */
+/**
+ * Sets zone hints on all ready endpoints of one family. If that is impossible, sets none and returns the
+ * reason.
+ */
 function hintByZones(
   endpoints: readonly Endpoint[],
   shares: ReadonlyMap<string, number> | undefined,
@@ -209,7 +213,10 @@ function endpointOf(
   };
 }
 
-/** Returns the hints for a `trafficDistribution` value: the zone or node whose clients should prefer the endpoint. */
+/**
+ * Returns the hints for a `trafficDistribution` value: the zone or node whose clients should prefer the
+ * endpoint.
+ */
 function hintsFor(
   distribution: string | undefined,
   node: string | undefined,
@@ -236,8 +243,8 @@ function groupKey(addressType: string, ports: readonly Cached<DiscoveryV1Endpoin
 }
 
 /**
- * EPS-2: returns an unused slice name. The name is derived from the Service and a counter, so that a stale cache cannot cause duplicate
- * slices.
+ * EPS-2: returns an unused slice name. The name is derived from the Service and a counter, so that a stale
+ * cache cannot cause duplicate slices.
  */
 function freeName(service: CachedService, taken: Set<string>): string {
   for (let number = 0; ; number++) {

@@ -1,6 +1,7 @@
 /**
- * Computes hints for `service.kubernetes.io/topology-mode: Auto`. Each zone is assigned endpoints in proportion to the CPU of its nodes,
- * starting with the endpoints that run in that zone. Pure; upstream: `topologycache`.
+ * Computes hints for `service.kubernetes.io/topology-mode: Auto`. Each zone is assigned endpoints in
+ * proportion to the CPU of its nodes, starting with the endpoints that run in that zone. Pure; upstream:
+ * `topologycache`.
  */
 import { amountOf, isNodeReady, type Node } from '@kubelab/api';
 import { CONTROL_PLANE_ROLE } from '@kubelab/api/node-roles';
@@ -26,8 +27,8 @@ export function wantsTopologyHints(annotations: Readonly<Record<string, string>>
 }
 
 /**
- * Returns each zone's share of the CPU of all Ready nodes. Returns undefined if a node does not report its CPU or zone, or if there is only
- * one zone.
+ * Returns each zone's share of the CPU of all Ready nodes. Returns undefined if a node does not report its
+ * CPU or zone, or if there is only one zone.
  */
 export function zoneShares(nodes: readonly Cached<Node>[]): ReadonlyMap<string, number> | undefined {
   const cpu = new Map<string, number>();
@@ -51,7 +52,10 @@ export type HintedZones =
   /** The reason why hints cannot be allocated. */
   | { readonly problem: string };
 
-/** Assigns each ready endpoint to a zone. `endpointZones` has the zone in which each endpoint runs. The result is deterministic. */
+/**
+ * Assigns each ready endpoint to a zone. `endpointZones` has the zone in which each endpoint runs. The result
+ * is deterministic.
+ */
 export function allocateZones(
   endpointZones: readonly (string | undefined)[],
   shares: ReadonlyMap<string, number> | undefined,
@@ -73,7 +77,10 @@ export function allocateZones(
   const zones = endpointZones.map((zone = '') => zone);
   const held = new Map<string, number>();
   for (const zone of zones) held.set(zone, (held.get(zone) ?? 0) + 1);
-  /** Returns how many endpoints a zone has beyond its share. In a zone without nodes, all endpoints are surplus. */
+  /**
+   * Returns how many endpoints a zone has beyond its share. In a zone without nodes, all endpoints are
+   * surplus.
+   */
   const surplusOf = (zone: string) => (held.get(zone) ?? 0) - (limits.get(zone)?.desired ?? 0);
   for (;;) {
     const all = [...new Set([...held.keys(), ...limits.keys()])].toSorted(

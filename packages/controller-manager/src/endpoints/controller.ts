@@ -1,6 +1,6 @@
 /**
- * Endpoints controller — maintains one Endpoints object (the predecessor of EndpointSlices) for each Service with a selector. Reads:
- * services, pods, endpoints (cache). Writes: endpoints.
+ * Endpoints controller — maintains one Endpoints object (the predecessor of EndpointSlices) for each Service
+ * with a selector. Reads: services, pods, endpoints (cache). Writes: endpoints.
  */
 import { Endpoints, isStatus, objectKey, Pod, semanticEqual, Service } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
@@ -26,8 +26,9 @@ export function endpointsController({ client, informers, events }: ControllerDep
   const selection = serviceSelection(services, pods);
   const triggerTimes = new TriggerTimes();
   /**
-   * The uids of Endpoints whose Service was deleted while this controller was watching. Only these are cleaned up. Other Endpoints without
-   * a Service are kept, because a user may create the Endpoints first and the Service later.
+   * The uids of Endpoints whose Service was deleted while this controller was watching. Only these are
+   * cleaned up. Other Endpoints without a Service are kept, because a user may create the Endpoints first and
+   * the Service later.
    */
   const leftOver = new Map<ObjectKey, string>();
 
@@ -42,8 +43,8 @@ export function endpointsController({ client, informers, events }: ControllerDep
         },
       });
       selection.watch(enqueue);
-      // Requeue on every Endpoints change, even one that this controller made. An earlier pass may have read a stale cache and wrongly
-      // found nothing to do.
+      // Requeue on every Endpoints change, even one that this controller made. An earlier pass may have read
+      // a stale cache and wrongly found nothing to do.
       enqueueSelf(endpoints, enqueue);
     },
     reconcile,

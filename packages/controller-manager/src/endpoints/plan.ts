@@ -19,8 +19,8 @@ import type { CachedPod } from '../shared/pods.ts';
 export const ADDRESSES_MAX = 1000;
 
 /**
- * Computes the subsets of a Service. Addresses are grouped by their ports and sorted, so that the result is deterministic. Terminating pods
- * are omitted unless the Service sets `publishNotReadyAddresses`.
+ * Computes the subsets of a Service. Addresses are grouped by their ports and sorted, so that the result is
+ * deterministic. Terminating pods are omitted unless the Service sets `publishNotReadyAddresses`.
  */
 export function planSubsets(service: CachedService, pods: readonly CachedPod[]): EndpointSubset[] {
   const groups = new Map<
@@ -49,8 +49,8 @@ export function planSubsets(service: CachedService, pods: readonly CachedPod[]):
 }
 
 /**
- * Resolves the Service's ports for a pod. Returns undefined if the pod has none of them. For a headless Service without ports, returns an
- * empty list instead.
+ * Resolves the Service's ports for a pod. Returns undefined if the pod has none of them. For a headless
+ * Service without ports, returns an empty list instead.
  */
 function endpointPorts(service: CachedService, pod: CachedPod): EndpointPort[] | undefined {
   const ports = resolvePorts(service, pod);
@@ -73,7 +73,10 @@ function byIp(a: EndpointAddress, b: EndpointAddress): number {
   return compareText(a.ip, b.ip) || compareText(a.targetRef?.uid ?? '', b.targetRef?.uid ?? '');
 }
 
-/** Truncates the list if there are too many addresses, preferring ready ones. Also returns whether any address was dropped. */
+/**
+ * Truncates the list if there are too many addresses, preferring ready ones. Also returns whether any address
+ * was dropped.
+ */
 export function truncate(subsets: readonly EndpointSubset[]): {
   subsets: EndpointSubset[];
   isOverCapacity: boolean;

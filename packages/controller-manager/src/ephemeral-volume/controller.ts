@@ -1,5 +1,6 @@
 /**
- * Ephemeral volume controller — creates the claims of pods' `ephemeral` volumes, which are deleted together with the pod.
+ * Ephemeral volume controller — creates the claims of pods' `ephemeral` volumes, which are deleted together
+ * with the pod.
  * Reads: pods, persistentvolumeclaims (cache). Writes: persistentvolumeclaims.
  * Invariants
  *   EPH-1  an existing claim with the same name is left alone if the pod does not own it
@@ -37,7 +38,8 @@ export function ephemeralVolumeController({ client, informers, events }: Control
       };
       pods.addHandler({ onAdd: wake });
       claims.addHandler({
-        // Requeue the affected pods: the deleted claim may have belonged to a pod, or may have occupied a name that a pod needs.
+        // Requeue the affected pods: the deleted claim may have belonged to a pod, or may have occupied a
+        // name that a pod needs.
         onDelete: (claim) => podsOf(claim).forEach(wake),
       });
     },

@@ -165,7 +165,10 @@ test("GC-2 a dependent is not deleted if the API server does not serve its owner
   assert.deepEqual(names(client), ['b']);
 });
 
-/** Adds a kind to a running collector, as a CustomResourceDefinition would. ServiceAccounts stand in for that kind. */
+/**
+ * Adds a kind to a running collector, as a CustomResourceDefinition would. ServiceAccounts stand in for that
+ * kind.
+ */
 async function withNewKind(t: TestContext) {
   const stop = new AbortController();
   const harness = await startHarness((deps) => [garbageCollector(deps, { signal: stop.signal })], {

@@ -8,11 +8,12 @@
  *
  * In Kubernetes: `attemptToDeleteItem` in pkg/controller/garbagecollector/garbagecollector.go.
  *
- * Reads: the metadata of everything that can be deleted (own graph), the object and its owners (live, or as a write's precondition).
+ * Reads: the metadata of everything that can be deleted (own graph), the object and its owners (live, or as a
+ * write's precondition).
  * Writes: deletions, ownerReferences, the finalizers `foregroundDeletion` and `orphan`.
  * Invariants
- *   GC-2  nothing is deleted while one of its owners exists in the API server with the referenced uid; an owner whose kind
- *         cannot be looked up is assumed to exist
+ *   GC-2  nothing is deleted while one of its owners exists in the API server with the referenced uid; an
+ *         owner whose kind cannot be looked up is assumed to exist
  */
 import {
   ignoring,
@@ -41,7 +42,8 @@ const DISCOVERY = 'discovery';
 const DISCOVERY_PERIOD_MS = 60_000;
 const DISCOVERY_RETRY_MS = 10_000;
 /**
- * The delay before discovery runs. CustomResourceDefinitions are often created in batches, and the delay lets one discovery find them all.
+ * The delay before discovery runs. CustomResourceDefinitions are often created in batches, and the delay lets
+ * one discovery find them all.
  */
 const DISCOVERY_DELAY_MS = 250;
 const SYNC_RETRY_MS = 200;
@@ -92,7 +94,8 @@ export function garbageCollector(
       }
       const { resources, failures } = await discovery.discover();
       for (const { groupVersion } of failures) discovery.forget(parseGroupVersion(groupVersion).group);
-      // If the discovery of a group has failed, its resources probably still exist, so their monitors and known objects are kept.
+      // If the discovery of a group has failed, its resources probably still exist, so their monitors and
+      // known objects are kept.
       const silent = new Set(failures.map(({ groupVersion }) => groupVersion));
       const found = new Set(resources.map(qualifiedResource));
       const kept = served.filter(
@@ -111,8 +114,8 @@ export function garbageCollector(
     const owners = node.owners.map(({ uid }) => graph.get(uid));
     const invalid = node.owners.filter((owner) => !isValidReference(owner, node, graph.get(owner.uid)));
     for (const owner of invalid) reportCrossNamespaceOwner(owner, node);
-    // If all owners are in the graph and none is waiting for its dependents to be deleted, there is nothing to check. Deleting an owner
-    // later triggers another reconcile.
+    // If all owners are in the graph and none is waiting for its dependents to be deleted, there is nothing
+    // to check. Deleting an owner later triggers another reconcile.
     const areThere = owners.every((owner) => owner !== undefined && owner.state !== 'waits-for-dependents');
     if (areThere && invalid.length === 0) return done;
     if (owners.includes(undefined) && isStillListing()) return { requeueAfterMs: SYNC_RETRY_MS };
@@ -126,7 +129,10 @@ export function garbageCollector(
     return mayMissOwner ? { requeueAfterMs } : done;
   }
 
-  /** Records an event if the owner is in another namespace, because the deletion of the dependent would otherwise be surprising. */
+  /**
+   * Records an event if the owner is in another namespace, because the deletion of the dependent would
+   * otherwise be surprising.
+   */
   function reportCrossNamespaceOwner(
     { apiVersion, kind, name, uid }: Cached<OwnerReference>,
     node: GraphNode,
@@ -145,8 +151,9 @@ export function garbageCollector(
   }
 
   /**
-   * Whether the initial lists are still in progress. During that time, an owner that is missing from the graph has probably just not been
-   * listed yet. Returns false after a timeout, so that such owners are looked up in the API server.
+   * Whether the initial lists are still in progress. During that time, an owner that is missing from the
+   * graph has probably just not been listed yet. Returns false after a timeout, so that such owners are
+   * looked up in the API server.
    */
   function isStillListing(): boolean {
     return !monitors.hasSynced() && clock.monotonic() - startMs < LISTING_TIMEOUT_MS;
@@ -169,8 +176,8 @@ export function garbageCollector(
   }
 
   /**
-   * Deletes an object based on its cached copy, without a live read, if all its owners are known to be gone. Returns whether it was
-   * deleted. The deletion fails if the cached copy is outdated (GC-2).
+   * Deletes an object based on its cached copy, without a live read, if all its owners are known to be gone.
+   * Returns whether it was deleted. The deletion fails if the cached copy is outdated (GC-2).
    */
   async function deleteCached(node: GraphNode): Promise<boolean> {
     const cached = monitors.cached(node);
@@ -208,20 +215,23 @@ export function garbageCollector(
     await deleteSeen(client, type, seen, { propagationPolicy: plan.policy });
   }
 
-  /** Reads the owner's state from the API server. The graph may be stale, so a deletion must not be based on the graph alone. */
+  /**
+   * Reads the owner's state from the API server. The graph may be stale, so a deletion must not be based on
+   * the graph alone.
+   */
   async function judge(owner: Cached<OwnerReference>, namespace: string | undefined): Promise<OwnerVerdict> {
     if (absent.has(owner, namespace)) return 'absent';
     const { group } = parseGroupVersion(owner.apiVersion);
     const type = served.find((candidate) => candidate.group === group && candidate.kind === owner.kind);
     if (type === undefined) {
-      // The owner's kind is no longer served after its CustomResourceDefinition has been deleted. The objects are removed before the kind
-      // is, so treat the owner as absent if the collector saw its deletion.
+      // The owner's kind is no longer served after its CustomResourceDefinition has been deleted. The objects
+      // are removed before the kind is, so treat the owner as absent if the collector saw its deletion.
       if (graph.wasDeleted(owner.uid)) return 'absent';
       // Throw, so that the dependent is not deleted and is checked again later.
       throw new Error(`owner of unknown kind ${owner.kind} in ${owner.apiVersion}`);
     }
-    // Treat the owner as existing, so that a cluster-scoped object with a namespaced owner is never collected. Such a reference is invalid,
-    // because the owner's namespace is unknown.
+    // Treat the owner as existing, so that a cluster-scoped object with a namespaced owner is never
+    // collected. Such a reference is invalid, because the owner's namespace is unknown.
     if (type.namespaced && namespace === undefined) return 'solid';
     const found = await ifExists(() =>
       client.get(type, { name: owner.name, namespace: type.namespaced ? namespace : undefined }),
@@ -235,8 +245,8 @@ export function garbageCollector(
   }
 
   /**
-   * Runs the request, and returns undefined if the object does not exist. Throws if the API version is no longer served, because the object
-   * may still exist (GC-2).
+   * Runs the request, and returns undefined if the object does not exist. Throws if the API version is no
+   * longer served, because the object may still exist (GC-2).
    */
   async function ifExists<T>(request: () => Promise<T>): Promise<T | undefined> {
     try {
@@ -258,8 +268,8 @@ export function garbageCollector(
   }
 
   /**
-   * Handles a deletion with the `Orphan` policy. Removes the owner from the `ownerReferences` of its dependents, and then lets the owner be
-   * deleted.
+   * Handles a deletion with the `Orphan` policy. Removes the owner from the `ownerReferences` of its
+   * dependents, and then lets the owner be deleted.
    */
   async function removeFromDependents(node: GraphNode): Promise<Result> {
     if (!monitors.hasSynced()) return { requeueAfterMs: SYNC_RETRY_MS };
@@ -286,7 +296,10 @@ export function garbageCollector(
     await ifExists(() => patchSeen(client, node.type, live, { metadata: { finalizers } }));
   }
 
-  /** Reads the object from the API server. Returns undefined if it is gone, or if another object now has its name. */
+  /**
+   * Reads the object from the API server. Returns undefined if it is gone, or if another object now has its
+   * name.
+   */
   async function getLive(node: GraphNode): Promise<KubeObject | undefined> {
     const live = await ifExists(() => client.get(node.type, node));
     if (live?.metadata.uid === node.uid) return live;

@@ -6,8 +6,8 @@
  * pkg/controller/garbagecollector/graph_builder.go.
  *
  * Invariants
- *   GC-1  the dependents of a uid are exactly the graph nodes that name it as an owner, whether or not that owner
- *         was ever seen
+ *   GC-1  the dependents of a uid are exactly the graph nodes that name it as an owner, whether or not that
+ *         owner was ever seen
  */
 import type { KubeObject, ObjectMeta, OwnerReference, ResourceType } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
@@ -72,7 +72,8 @@ export class OwnerGraph {
     }
     const look = new Set<string>();
     if (node.owners.length > 0 || node.state !== 'live') look.add(node.uid);
-    // Recheck any previous owner that is in foreground deletion, because it may have been waiting for this dependent.
+    // Recheck any previous owner that is in foreground deletion, because it may have been waiting for this
+    // dependent.
     for (const { uid } of old?.owners ?? [])
       if (this.#nodes.get(uid)?.state === 'waits-for-dependents') look.add(uid);
     if (node.state === 'waits-for-dependents')
@@ -86,7 +87,10 @@ export class OwnerGraph {
     return this.forget(uid);
   }
 
-  /** Removes an object from the graph without marking it as deleted. Use this if the object can no longer be read but may still exist. */
+  /**
+   * Removes an object from the graph without marking it as deleted. Use this if the object can no longer be
+   * read but may still exist.
+   */
   forget(uid: string): string[] {
     const old = this.#nodes.get(uid);
     if (old === undefined) return [];
@@ -135,9 +139,9 @@ function ownersText({ owners }: GraphNode): string {
 }
 
 /**
- * A bounded cache of owners that the API server reported as missing. Entries never become stale, because uids are not reused. The key also
- * includes the kind, name and namespace. Otherwise one incorrect reference to a live owner would make that owner look absent to all its
- * dependents.
+ * A bounded cache of owners that the API server reported as missing. Entries never become stale, because uids
+ * are not reused. The key also includes the kind, name and namespace. Otherwise one incorrect reference to a
+ * live owner would make that owner look absent to all its dependents.
  */
 export class AbsentOwners {
   readonly #keys = new Set<string>();

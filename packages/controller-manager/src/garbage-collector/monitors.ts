@@ -85,7 +85,10 @@ export class Monitors {
     this.#options = options;
   }
 
-  /** Adds handlers to the informers that are shared with other controllers. Must be called before the informers start. */
+  /**
+   * Adds handlers to the informers that are shared with other controllers. Must be called before the
+   * informers start.
+   */
   watchShared(): void {
     const { graph, look } = this.#options;
     for (const type of SHARED) {
@@ -103,7 +106,10 @@ export class Monitors {
     }
   }
 
-  /** Starts watching new resources, restarts watches whose preferred version changed, and stops those no longer served. */
+  /**
+   * Starts watching new resources, restarts watches whose preferred version changed, and stops those no
+   * longer served.
+   */
   follow(served: readonly ServedType[]): void {
     const { graph, look } = this.#options;
     const wanted = new Map(served.filter(isCollectable).map((type) => [qualifiedResource(type), type]));
@@ -112,14 +118,16 @@ export class Monitors {
       if (SHARED.includes(type) || (next?.version === type.version && next.kind === type.kind)) continue;
       stop();
       this.#running.delete(id);
-      // Forget the objects only if the resource is no longer served. If just its version has changed, the new monitor replaces the objects
-      // when it first lists them.
+      // Forget the objects only if the resource is no longer served. If just its version has changed, the new
+      // monitor replaces the objects when it first lists them.
       if (next === undefined) for (const uid of graph.uidsOf(type)) look(graph.forget(uid));
     }
     for (const [id, type] of wanted) if (!this.#running.has(id)) this.#running.set(id, this.#start(type));
   }
 
-  /** Returns the full object from a shared informer, or undefined if no other controller caches its resource. */
+  /**
+   * Returns the full object from a shared informer, or undefined if no other controller caches its resource.
+   */
   cached({ type, namespace, name }: GraphNode): Cached<KubeObject> | undefined {
     if (!SHARED.includes(type)) return undefined;
     return this.#deps.informers.of(type).get(keyOf(namespace, name));

@@ -25,8 +25,8 @@ export type Collection =
       readonly type: 'delete';
       readonly policy: DeletionPolicy;
       /**
-       * Whether to clear `blockOwnerDeletion` on this object's owner references. Otherwise two objects in foreground deletion could wait
-       * for each other forever.
+       * Whether to clear `blockOwnerDeletion` on this object's owner references. Otherwise two objects in
+       * foreground deletion could wait for each other forever.
        */
       readonly unblockOwners: boolean;
     };

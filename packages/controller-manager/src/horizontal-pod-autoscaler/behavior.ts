@@ -7,7 +7,10 @@ type Rules = Cached<HPAScalingRules>;
 /** Recent recommendations and changes, the only state of an autoscaler. */
 export interface ScalingHistory {
   readonly recommendations: { readonly atMs: number; readonly replicas: number }[];
-  /** The recent scaling events. `count` is the number of replicas that were added, and is negative for a scale-down. */
+  /**
+   * The recent scaling events. `count` is the number of replicas that were added, and is negative for a
+   * scale-down.
+   */
   readonly changes: { readonly atMs: number; readonly count: number }[];
 }
 
@@ -129,7 +132,10 @@ function limitRate(
   return unlimited(wanted);
 }
 
-/** Returns the replica limit that the scaling policies allow, based on the replica count at the start of each policy's period. */
+/**
+ * Returns the replica limit that the scaling policies allow, based on the replica count at the start of each
+ * policy's period.
+ */
 function rateLimit(
   rules: Rules,
   current: number,

@@ -1,5 +1,6 @@
 /**
- * Horizontal pod autoscaler — sets the replicas of any object with a `scale` subresource according to the metrics of its pods.
+ * Horizontal pod autoscaler — sets the replicas of any object with a `scale` subresource according to the
+ * metrics of its pods.
  * Reads: horizontalpodautoscalers, pods (cache), the metrics APIs.
  * Writes: the target's scale, horizontalpodautoscalers/status.
  * Invariants
@@ -150,8 +151,8 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
   }
 
   /**
-   * Returns the highest replica count that any metric proposes. Returns no count if the result is uncertain because some metrics could not
-   * be read (HPA-2).
+   * Returns the highest replica count that any metric proposes. Returns no count if the result is uncertain
+   * because some metrics could not be read (HPA-2).
    */
   async function measureAll(
     hpa: CachedAutoscaler,
@@ -258,7 +259,10 @@ function reasonOf({ name, replicas }: Measured, currentReplicas: number): string
   return replicas > currentReplicas ? `${name} above target` : 'All metrics below target';
 }
 
-/** Proposes `minReplicas` or `maxReplicas` if the current replica count is outside that range, regardless of the metrics. */
+/**
+ * Proposes `minReplicas` or `maxReplicas` if the current replica count is outside that range, regardless of
+ * the metrics.
+ */
 function outOfRange({ min, max, current }: Bounds): Proposed | undefined {
   if (current > max) return { replicas: max, reason: 'Current number of replicas above Spec.MaxReplicas' };
   if (current < min) return { replicas: min, reason: 'Current number of replicas below Spec.MinReplicas' };

@@ -51,7 +51,10 @@ export interface TargetView {
 
 export class MetricError extends Error {
   readonly reason: string;
-  /** The error message with a prefix that names the failed metric. Used when the failures of several metrics are summarized. */
+  /**
+   * The error message with a prefix that names the failed metric. Used when the failures of several metrics
+   * are summarized.
+   */
   readonly summary: string;
   constructor(reason: string, summary: string, cause: unknown) {
     super(errorMessage(cause), { cause });
@@ -69,7 +72,10 @@ const REASONS: Readonly<Record<string, string>> = {
   External: 'FailedGetExternalMetric',
 };
 
-/** Reads one metric and computes the replica count that it proposes. Throws `MetricError` if the metric cannot be read. */
+/**
+ * Reads one metric and computes the replica count that it proposes. Throws `MetricError` if the metric cannot
+ * be read.
+ */
 export async function measure(
   hpa: CachedAutoscaler,
   spec: Cached<MetricSpec>,

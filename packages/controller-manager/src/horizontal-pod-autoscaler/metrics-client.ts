@@ -47,7 +47,9 @@ export class MetricsClient {
     this.#scales = scales;
   }
 
-  /** Fetches each pod's usage of a resource. If `container` is set, only that container's usage is included. */
+  /**
+   * Fetches each pod's usage of a resource. If `container` is set, only that container's usage is included.
+   */
   async resource(namespace: string, selector: string, name: string, container?: string): Promise<PodMetrics> {
     const path = `/apis/metrics.k8s.io/v1beta1/namespaces/${namespace}/pods`;
     const { items } = await this.#get<PodMetricsList>(path, { labelSelector: selector }, 'resource');
@@ -117,7 +119,8 @@ export class MetricsClient {
     try {
       return await this.#get(`/apis/${CUSTOM}/${this.#customVersion}/${path}`, query, 'custom');
     } catch (error) {
-      // Forget the cached API version, because the metrics adapter may have been replaced by one that serves another version.
+      // Forget the cached API version, because the metrics adapter may have been replaced by one that serves
+      // another version.
       this.#customVersion = undefined;
       throw error;
     }

@@ -5,7 +5,10 @@ import type { CachedPod } from '../shared/pods.ts';
 import type { PodMetric, PodMetrics } from './metrics-client.ts';
 
 export interface ReplicaLimits {
-  /** No scaling happens while the ratio of a metric to its target is between `1 - toleranceDown` and `1 + toleranceUp`. */
+  /**
+   * No scaling happens while the ratio of a metric to its target is between `1 - toleranceDown` and
+   * `1 + toleranceUp`.
+   */
   readonly toleranceUp: number;
   readonly toleranceDown: number;
 }
@@ -20,9 +23,13 @@ export interface PodView extends ReplicaLimits {
 
 /** How long a pod counts as starting up. During startup, its CPU usage does not reflect its real load. */
 export interface StartPeriods {
-  /** For this long after a pod starts, its CPU samples only count if they were taken after it became ready. */
+  /**
+   * For this long after a pod starts, its CPU samples only count if they were taken after it became ready.
+   */
   readonly cpuInitializationMs: number;
-  /** If a pod became unready within this period after it started, it is treated as if it had never been ready. */
+  /**
+   * If a pod became unready within this period after it started, it is treated as if it had never been ready.
+   */
   readonly initialReadinessDelayMs: number;
 }
 
@@ -69,8 +76,9 @@ export function replicasByAverage(view: PodView, target: number, isCpu = false):
 }
 
 /**
- * Computes the replica count for a metric that is not per pod. `ratio` is the metric's value divided by its target. The replica count is
- * `ratio` times the number of ready pods, or just `ratio` when scaling up from zero.
+ * Computes the replica count for a metric that is not per pod. `ratio` is the metric's value divided by its
+ * target. The replica count is `ratio` times the number of ready pods, or just `ratio` when scaling up from
+ * zero.
  */
 export function replicasByRatio(
   view: Pick<PodView, 'currentReplicas' | 'pods' | 'toleranceUp' | 'toleranceDown'>,
@@ -102,8 +110,8 @@ function replicaCount(exact: number): number {
 }
 
 /**
- * Proposes a replica count. A pod without a metric is assumed to use its full request when scaling down, and nothing when scaling up.
- * Missing data therefore always dampens the change.
+ * Proposes a replica count. A pod without a metric is assumed to use its full request when scaling down, and
+ * nothing when scaling up. Missing data therefore always dampens the change.
  */
 function propose<R extends { readonly ratio: number }>(
   view: PodView,

@@ -1,14 +1,16 @@
 /**
  * Job controller — runs pods until enough of them have succeeded.
- * Reads: jobs, pods (cache), an orphaned pod's job (live). Writes: pods (and their tracking finalizer), jobs/status.
+ * Reads: jobs, pods (cache), an orphaned pod's job (live).
+ * Writes: pods (and their tracking finalizer), jobs/status.
  * Invariants
- *   JOB-1  every finished pod is counted exactly once: its finalizer is removed only after a status that lists it
- *          was written, and it
- *          moves from the list into the counters only after the finalizer is gone
- *   JOB-2  no pod is created or deleted until the cache shows the job's earlier creates and deletes (expectations)
+ *   JOB-1  every finished pod is counted exactly once: its finalizer is removed only after a status that
+ *          lists it was written, and it moves from the list into the counters only after the finalizer is
+ *          gone
+ *   JOB-2  no pod is created or deleted until the cache shows the job's earlier creates and deletes
+ *          (expectations)
  *   JOB-3  a job is Complete or Failed only when none of its pods runs any more
- *   JOB-4  a job is not reconciled until its last written status is in the cache, because that status is the only record of
- *          pods without a finalizer
+ *   JOB-4  a job is not reconciled until its last written status is in the cache, because that status is the
+ *          only record of pods without a finalizer
  */
 import {
   controllerOf,
@@ -61,7 +63,9 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
   });
   /** Each Job's `resourceVersion` before its last status write, by UID. Used to detect a stale cache. */
   const replaced = new Map<string, string>();
-  /** UIDs of pods that are counted, although the cache shows their finalizer. A deposed leader causes this. */
+  /**
+   * UIDs of pods that are counted, although the cache shows their finalizer. A deposed leader causes this.
+   */
   const counted = new Set<string>();
 
   return {
@@ -70,7 +74,8 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
     watch(enqueue) {
       enqueueSelf(jobs, enqueue);
       ownedPods.watch(enqueue);
-      // Queues pods that outlive their Job, so that their finalizer is removed. Otherwise they could never be deleted.
+      // Queues pods that outlive their Job, so that their finalizer is removed. Otherwise they could never be
+      // deleted.
       const wakeOrphan = (pod: CachedPod) => {
         if (isTracked(pod) && jobOf(pod) === undefined) enqueue(ORPHAN + objectKey(pod));
       };
@@ -169,7 +174,9 @@ export function jobController(deps: ControllerDeps): ControllerSpec {
     else events.event(job, 'Normal', 'Resumed', 'Job resumed');
   }
 
-  /** Asks the API server whether the Job is gone, because the cache may not have seen a new Job yet (JOB-1). */
+  /**
+   * Asks the API server whether the Job is gone, because the cache may not have seen a new Job yet (JOB-1).
+   */
   async function releaseOrphan(pod: CachedPod | undefined): Promise<Result> {
     if (pod === undefined || !isTracked(pod) || jobOf(pod) !== undefined) return done;
     const ref = controllerOf(pod);
@@ -214,7 +221,10 @@ function podFor(job: CachedJob, { index, failures, ignored = 0 }: NewPod = {}): 
 }
 
 const INDEX_VARIABLE = 'JOB_COMPLETION_INDEX';
-/** The maximum length of a `generateName` prefix. The API server appends five characters, and the name may have 63. */
+/**
+ * The maximum length of a `generateName` prefix. The API server appends five characters, and the name may
+ * have 63.
+ */
 const GENERATED_PREFIX_MAX = 58;
 
 function withSuspended(job: CachedJob, conditions: JobCondition[], now: string): JobCondition[] {

@@ -1,9 +1,9 @@
 /**
- * Counts the finished pods of a Job in three steps (JOB-1): add their uids to `uncountedTerminatedPods`, remove their finalizers, then move
- * them from that list into the counters.
+ * Counts the finished pods of a Job in three steps (JOB-1): add their uids to `uncountedTerminatedPods`,
+ * remove their finalizers, then move them from that list into the counters.
  *
- * Successful pods of an Indexed Job bypass `uncountedTerminatedPods`. They are recorded in the set of completed indexes, so they cannot be
- * counted twice.
+ * Successful pods of an Indexed Job bypass `uncountedTerminatedPods`. They are recorded in the set of
+ * completed indexes, so they cannot be counted twice.
  */
 import { isPodTerminal, isTerminating, type Job, type JobStatus } from '@kubelab/api';
 import type { Cached } from '../shared/objects.ts';
@@ -22,8 +22,8 @@ export function isTracked(pod: CachedPod): boolean {
 }
 
 /**
- * Whether the Job waits for a terminating pod to finish, as it does with a `podFailurePolicy` or `podReplacementPolicy: Failed`. By
- * default, a terminating pod immediately counts as failed.
+ * Whether the Job waits for a terminating pod to finish, as it does with a `podFailurePolicy` or
+ * `podReplacementPolicy: Failed`. By default, a terminating pod immediately counts as failed.
  */
 export function replacesOnlyEnded({ spec }: Cached<Job>): boolean {
   return spec.podReplacementPolicy === 'Failed' || spec.podFailurePolicy !== undefined;
@@ -39,8 +39,8 @@ function countsAsFailed(job: Cached<Job>, pod: CachedPod): boolean {
 }
 
 /**
- * Counts all finished pods. The total includes the Job's status counters, the pods in `uncountedTerminatedPods`, and finished pods that the
- * status does not include yet.
+ * Counts all finished pods. The total includes the Job's status counters, the pods in
+ * `uncountedTerminatedPods`, and finished pods that the status does not include yet.
  */
 export function tally(job: Cached<Job>, pods: readonly CachedPod[]): { succeeded: number; failed: number } {
   const { succeeded = 0, failed = 0, uncountedTerminatedPods: listed = {} } = job.status ?? {};
@@ -77,14 +77,15 @@ export interface LedgerOptions {
   /** The Job is finishing or being deleted, so it needs no more pods. */
   readonly isOver: boolean;
   /**
-   * Failed pods that keep their finalizer until their completion index has a replacement pod. The replacement inherits their failure count.
+   * Failed pods that keep their finalizer until their completion index has a replacement pod. The replacement
+   * inherits their failure count.
    */
   readonly kept: ReadonlySet<CachedPod>;
 }
 
 /**
- * Adds newly finished pods to `status.uncountedTerminatedPods`. Once a listed pod's finalizer has been removed, the pod leaves that list
- * and is counted in `status.succeeded` or `status.failed`.
+ * Adds newly finished pods to `status.uncountedTerminatedPods`. Once a listed pod's finalizer has been
+ * removed, the pod leaves that list and is counted in `status.succeeded` or `status.failed`.
  */
 export function advanceLedger(
   job: Cached<Job>,

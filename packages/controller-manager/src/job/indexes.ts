@@ -33,7 +33,10 @@ export function parseIndexes(text: string | undefined, limit = Number.POSITIVE_I
   return indexes;
 }
 
-/** Formats a set of indexes, for example as `0,1,3-5`. Three or more consecutive indexes are written as a range. */
+/**
+ * Formats a set of indexes, for example as `0,1,3-5`. Three or more consecutive indexes are written as a
+ * range.
+ */
 export function rangesText(indexes: ReadonlySet<number>): string {
   const parts: string[] = [];
   const sorted = [...indexes].sort((a, b) => a - b);
@@ -56,7 +59,10 @@ export function completedIndexes(job: Cached<Job>, pods: readonly CachedPod[]): 
   return indexes;
 }
 
-/** Returns the failed indexes: those that exceeded `backoffLimitPerIndex` or matched a `FailIndex` rule of the pod failure policy. */
+/**
+ * Returns the failed indexes: those that exceeded `backoffLimitPerIndex` or matched a `FailIndex` rule of the
+ * pod failure policy.
+ */
 export function failedIndexes(
   job: Cached<Job>,
   failures: readonly CachedPod[],

@@ -29,16 +29,22 @@ export interface NewPod {
 export interface JobPlan {
   readonly create: readonly NewPod[];
   readonly remove: readonly CachedPod[];
-  /** If true, the job has failed and the pods in `remove` count as failures. Otherwise they are surplus and do not count. */
+  /**
+   * If true, the job has failed and the pods in `remove` count as failures. Otherwise they are surplus and do
+   * not count.
+   */
   readonly isFailing: boolean;
   /** Finished pods whose finalizer can be removed once `status` is written. */
   readonly release: readonly CachedPod[];
-  /** The status based on the pods that exist now. `statusAfterWrites` adjusts it for the planned creates and deletes. */
+  /**
+   * The status based on the pods that exist now. `statusAfterWrites` adjusts it for the planned creates and
+   * deletes.
+   */
   readonly status: JobStatus;
   readonly requeueAfterMs?: number;
   /**
-   * The conditions that this pass adds. `SuccessCriteriaMet` or `FailureTarget` comes first. `Complete` or `Failed` follows once no pod is
-   * left.
+   * The conditions that this pass adds. `SuccessCriteriaMet` or `FailureTarget` comes first. `Complete` or
+   * `Failed` follows once no pod is left.
    */
   readonly outcomes: readonly JobOutcome[];
 }
@@ -67,15 +73,16 @@ function trueCondition(job: CachedJob, ...types: readonly string[]): Cached<JobC
 }
 
 /**
- * Plans the next step of an unfinished Job. The result is recorded as soon as it is known, but only becomes final when the last pod
- * has terminated and is counted (JOB-1, JOB-3).
+ * Plans the next step of an unfinished Job. The result is recorded as soon as it is known, but only becomes
+ * final when the last pod has terminated and is counted (JOB-1, JOB-3).
  */
 export function planJob(job: CachedJob, pods: readonly CachedPod[], nowMs: number, nowText: string): JobPlan {
   const active = pods.filter(isPodActive);
   const terminatingPods = pods.filter((pod) => isTerminating(pod) && !isPodTerminal(pod));
   const decided = decidedCondition(job);
-  // Consider only pods with the tracking finalizer, because the others are already counted or no longer tracked. Once the Job's result is
-  // decided, deleting a pod does not count as a failure of its completion index.
+  // Consider only pods with the tracking finalizer, because the others are already counted or no longer
+  // tracked. Once the Job's result is decided, deleting a pod does not count as a failure of its completion
+  // index.
   const tracked = pods.filter(isTracked);
   const failures = decided === undefined ? tracked.filter((pod) => hasFailed(job, pod)) : [];
   const indexes = isIndexed(job) ? completedIndexes(job, tracked) : undefined;
@@ -105,13 +112,15 @@ export function planJob(job: CachedJob, pods: readonly CachedPod[], nowMs: numbe
   const isRemoved = new Set(remove);
   const busy = new Set([...(indexes ?? []), ...(lost ?? []), ...active.map(indexOf)]);
   const last = lost === undefined ? new Map<number, CachedPod>() : lastFailures(job, tracked, busy);
-  // If the Job replaces pods only after they have finished, terminating pods still count towards its parallelism.
+  // If the Job replaces pods only after they have finished, terminating pods still count towards its
+  // parallelism.
   const held = active.length + (replacesOnlyEnded(job) ? terminatingPods.length : 0);
   const missing = remove.length > 0 ? 0 : Math.min(PODS_PER_PASS_MAX, Math.max(0, wanted - held));
   if (replacesOnlyEnded(job)) for (const pod of terminatingPods) busy.add(indexOf(pod));
   const { create, waitMs } = newPods(job, pods, { busy, last, missing, nowMs });
 
-  // The pods that are about to be deleted are counted in the next pass, when their deletion has been observed.
+  // The pods that are about to be deleted are counted in the next pass, when their deletion has been
+  // observed.
   const kept = new Set(last.values());
   const ledger = advanceLedger(
     job,
@@ -156,7 +165,9 @@ export function statusAfterWrites({ status, create, remove }: JobPlan): JobStatu
   };
 }
 
-/** JOB-3: returns the conditions to add to the Job. `Complete` or `Failed` is only added when no pod is left. */
+/**
+ * JOB-3: returns the conditions to add to the Job. `Complete` or `Failed` is only added when no pod is left.
+ */
 function newOutcomes(job: CachedJob, target: JobOutcome, isIdle: boolean): JobOutcome[] {
   const { type, reason, message } = target;
   const first = trueCondition(job, type) === undefined ? [{ type, reason, message }] : [];
@@ -166,15 +177,16 @@ function newOutcomes(job: CachedJob, target: JobOutcome, isIdle: boolean): JobOu
 // #region job-wanted
 function wantedActive(job: CachedJob, succeeded: number, active: number): number {
   const { parallelism = 1, completions } = job.spec;
-  // If `completions` is not set, no more pods are started after the first success, and the running pods are left to finish.
+  // If `completions` is not set, no more pods are started after the first success, and the running pods are
+  // left to finish.
   if (completions === undefined) return succeeded > 0 ? active : parallelism;
   return Math.max(0, Math.min(parallelism, completions - succeeded));
 }
 // #endregion
 
 /**
- * Selects the pods to delete. First come all pods whose index is missing, out of range or duplicated. If there are still too many pods,
- * those that have made the least progress follow.
+ * Selects the pods to delete. First come all pods whose index is missing, out of range or duplicated. If
+ * there are still too many pods, those that have made the least progress follow.
  */
 function podsToRemove(
   job: CachedJob,
@@ -200,7 +212,10 @@ function podsToRemove(
 interface Demand {
   /** The completion indexes that already have a pod or have finished. */
   readonly busy: ReadonlySet<number | undefined>;
-  /** The last failed pod of each index. Only used with `backoffLimitPerIndex`, where each index has its own backoff. */
+  /**
+   * The last failed pod of each index. Only used with `backoffLimitPerIndex`, where each index has its own
+   * backoff.
+   */
   readonly last: ReadonlyMap<number, CachedPod>;
   readonly missing: number;
   readonly nowMs: number;

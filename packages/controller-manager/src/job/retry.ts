@@ -14,7 +14,8 @@ function backoffMs(failures: number, lastMs: number, nowMs: number): number {
 }
 
 /**
- * Returns the remaining backoff. The backoff is 10 s after the first failure, and doubles with each consecutive failure, up to 10 minutes.
+ * Returns the remaining backoff. The backoff is 10 s after the first failure, and doubles with each
+ * consecutive failure, up to 10 minutes.
  */
 export function msUntilRetry(pods: readonly CachedPod[], nowMs: number): number {
   const ended = pods

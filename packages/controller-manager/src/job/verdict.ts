@@ -19,7 +19,9 @@ export interface Progress {
   readonly nowMs: number;
 }
 
-/** Returns the Job's result, if it is already known. The conditions are checked in the same order as upstream. */
+/**
+ * Returns the Job's result, if it is already known. The conditions are checked in the same order as upstream.
+ */
 export function verdict(
   job: Cached<Job>,
   pods: readonly CachedPod[],
@@ -75,7 +77,10 @@ function metSuccessRule(job: Cached<Job>, completed: ReadonlySet<number> | undef
   return index < 0 ? undefined : index;
 }
 
-/** With `restartPolicy: OnFailure`, the container restarts of pending and running pods count against the backoff limit. */
+/**
+ * With `restartPolicy: OnFailure`, the container restarts of pending and running pods count against the
+ * backoff limit.
+ */
 function hasRestartedTooOften({ spec }: Cached<Job>, pods: readonly CachedPod[]): boolean {
   if (spec.template.spec.restartPolicy !== 'OnFailure') return false;
   const restarts = pods

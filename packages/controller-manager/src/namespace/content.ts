@@ -8,8 +8,9 @@ import type { ContentReport, Remaining } from './plan.ts';
 const PARALLEL_RESOURCES = 8;
 
 /**
- * Deletes everything in the namespace, resource by resource, and reports what is left. Other resources are only deleted once all pods are
- * gone, because terminating pods still need their Secrets, ConfigMaps and policies (NS-3).
+ * Deletes everything in the namespace, resource by resource, and reports what is left. Other resources are
+ * only deleted once all pods are gone, because terminating pods still need their Secrets, ConfigMaps and
+ * policies (NS-3).
  */
 export async function deleteContent(
   client: KubeClient,
@@ -56,8 +57,8 @@ function holdsContent(type: ServedType): boolean {
 }
 
 /**
- * Deletes all objects of one resource in the namespace. Returns what remains, or undefined if nothing does. A resource without objects
- * costs only one list request.
+ * Deletes all objects of one resource in the namespace. Returns what remains, or undefined if nothing does. A
+ * resource without objects costs only one list request.
  */
 async function deleteAllOf(
   client: KubeClient,

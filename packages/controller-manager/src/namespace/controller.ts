@@ -1,5 +1,6 @@
 /**
- * Namespace controller — deletes the content of a namespace that is being deleted, and then the namespace itself.
+ * Namespace controller — deletes the content of a namespace that is being deleted, and then the namespace
+ * itself.
  * Reads: namespaces, pods (cache), discovery, whatever the namespace holds (live).
  * Writes: deletions, namespaces/finalize and /status.
  * Invariants
@@ -19,8 +20,8 @@ import { deletionStatus, isEmptied } from './plan.ts';
 const FINALIZER = 'kubernetes';
 const DISCOVERY_MAX_AGE_MS = 30_000;
 /**
- * How often to check again while a terminating namespace still contains objects. The deletion of a pod triggers a check without waiting for
- * this interval.
+ * How often to check again while a terminating namespace still contains objects. The deletion of a pod
+ * triggers a check without waiting for this interval.
  */
 const REMAINING_RETRY_MS = 1_000;
 const POD_GONE_DELAY_MS = 50;
@@ -28,7 +29,10 @@ const POD_GONE_DELAY_MS = 50;
 export function namespaceController({ client, informers, clock }: ControllerDeps): ControllerSpec {
   const namespaces = informers.of(Namespace);
   const pods = informers.of(Pod);
-  /** The cached discovery result. `terminating` holds the uids of the namespaces that were already terminating when discovery began. */
+  /**
+   * The cached discovery result. `terminating` holds the uids of the namespaces that were already terminating
+   * when discovery began.
+   */
   let known:
     | { readonly discovery: Discovery; readonly atMs: number; readonly terminating: ReadonlySet<string> }
     | undefined;
@@ -67,8 +71,8 @@ export function namespaceController({ client, informers, clock }: ControllerDeps
   };
 
   /**
-   * Returns a discovery result obtained after the namespace started terminating, because an older result may lack kinds that the namespace
-   * contains (NS-1).
+   * Returns a discovery result obtained after the namespace started terminating, because an older result may
+   * lack kinds that the namespace contains (NS-1).
    */
   async function discoveryFor({ metadata }: Cached<Namespace>): Promise<Discovery> {
     const nowMs = clock.monotonic();
@@ -87,8 +91,8 @@ export function namespaceController({ client, informers, clock }: ControllerDeps
   }
 
   /**
-   * `missing` lists resources that are no longer served under the API version that was discovered for them. Repeats discovery to check
-   * whether any of them may still have objects under another version (NS-1).
+   * `missing` lists resources that are no longer served under the API version that was discovered for them.
+   * Repeats discovery to check whether any of them may still have objects under another version (NS-1).
    */
   async function mayHaveMoved(
     namespace: Cached<Namespace>,

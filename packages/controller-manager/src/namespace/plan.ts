@@ -4,7 +4,10 @@ import type { Discovery, ServedType } from '../shared/discovery.ts';
 
 /** The objects of one resource that still exist after their deletion was requested. */
 export interface Remaining {
-  /** The resource in upstream's `GroupResource` format, which always contains a dot, such as `pods.` or `deployments.apps`. */
+  /**
+   * The resource in upstream's `GroupResource` format, which always contains a dot, such as `pods.` or
+   * `deployments.apps`.
+   */
   readonly resource: string;
   readonly count: number;
   /** The finalizers of the remaining objects. A finalizer is listed once for each object that has it. */

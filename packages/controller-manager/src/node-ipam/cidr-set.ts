@@ -3,20 +3,26 @@ import { formatNetwork, type IpNetwork, networkSize, parseNetwork } from '@kubel
 /** The maximum number of subnets into which a range is divided. No cluster has this many nodes. */
 const PARTS_MAX = 65_536;
 
-/** Divides the cluster CIDR into equal subnets ("parts") for nodes. It keeps no allocation state, because the nodes record it. */
+/**
+ * Divides the cluster CIDR into equal subnets ("parts") for nodes. It keeps no allocation state, because the
+ * nodes record it.
+ */
 export class CidrSet {
   readonly #cluster: IpNetwork;
   readonly #partBits: number;
   readonly #partSize: bigint;
   /**
-   * For each CIDR that was passed in the last call, the range of node subnets that it overlaps. Without this cache, parsing all CIDRs again
-   * for each new node would take seconds.
+   * For each CIDR that was passed in the last call, the range of node subnets that it overlaps. Without this
+   * cache, parsing all CIDRs again for each new node would take seconds.
    */
   #parsed = new Map<string, readonly [from: number, to: number]>();
   /** Number of nodes for which the cluster CIDR has room. */
   readonly size: number;
 
-  /** Throws if `clusterCidr` is not a valid CIDR, or if it cannot be split into subnets with the prefix length `nodeMaskSize`. */
+  /**
+   * Throws if `clusterCidr` is not a valid CIDR, or if it cannot be split into subnets with the prefix length
+   * `nodeMaskSize`.
+   */
   constructor(clusterCidr: string, nodeMaskSize: number) {
     const cluster = parseNetwork(clusterCidr);
     if (cluster === undefined) throw new Error(`--cluster-cidr ${clusterCidr} is not a valid CIDR`);
@@ -45,8 +51,8 @@ export class CidrSet {
   }
 
   /**
-   * Returns the first and last subnet that a CIDR of any size overlaps. The range is empty if there is no overlap, or if the text is not a
-   * CIDR of this IP family.
+   * Returns the first and last subnet that a CIDR of any size overlaps. The range is empty if there is no
+   * overlap, or if the text is not a CIDR of this IP family.
    */
   #partsOf(cidr: string): [from: number, to: number] {
     const other = parseNetwork(cidr);

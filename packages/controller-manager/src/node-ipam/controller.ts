@@ -14,7 +14,8 @@ import { refOf } from '../shared/objects.ts';
 import { CidrSet } from './cidr-set.ts';
 
 /**
- * How long to wait before retrying when no pod CIDR is free. This is only a fallback, because deleting a node normally triggers a retry.
+ * How long to wait before retrying when no pod CIDR is free. This is only a fallback, because deleting a node
+ * normally triggers a retry.
  */
 const FULL_RETRY_MS = 30_000;
 const WORKERS = 16;
@@ -74,8 +75,8 @@ export function nodeIpamController(
         return { requeueAfterMs: FULL_RETRY_MS };
       }
       assert(!podCIDRs.some((cidr) => taken.has(cidr)), 'IPAM-1');
-      // Patch without a resourceVersion, because other components also write to a new Node. This is safe, because the API server rejects
-      // changes to a pod CIDR that is already set.
+      // Patch without a resourceVersion, because other components also write to a new Node. This is safe,
+      // because the API server rejects changes to a pod CIDR that is already set.
       const patch = { metadata: { uid: node.metadata.uid }, spec: { podCIDR, podCIDRs } };
       // Reserve the CIDRs before the write, so that no concurrent pass chooses them.
       justAssigned.set(name, podCIDRs);

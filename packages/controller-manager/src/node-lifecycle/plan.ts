@@ -36,8 +36,8 @@ export function readiness(node: CachedNode): 'True' | 'False' | 'Unknown' {
 }
 
 /**
- * Returns the node's conditions after its kubelet has stopped reporting: the kubelet's conditions become Unknown. Heartbeat times are
- * preserved to show when it last reported.
+ * Returns the node's conditions after its kubelet has stopped reporting: the kubelet's conditions become
+ * Unknown. Heartbeat times are preserved to show when it last reported.
  */
 export function silentConditions(node: CachedNode, nowText: string): NodeCondition[] {
   let conditions: NodeCondition[] = (node.status?.conditions ?? []).map((condition) => ({ ...condition }));
@@ -65,8 +65,8 @@ export function silentConditions(node: CachedNode, nowText: string): NodeConditi
 export type EvictionDecision = 'evict' | 'hold' | 'spare';
 
 /**
- * Returns all taints that a node should have. Taints that this controller manages are derived from the conditions, and other taints are
- * preserved.
+ * Returns all taints that a node should have. Taints that this controller manages are derived from the
+ * conditions, and other taints are preserved.
  */
 export function wantedTaints(node: CachedNode, decision: EvictionDecision, nowText: string): Taint[] {
   const present = node.spec.taints ?? [];
@@ -96,8 +96,8 @@ export function hasEvictionTaint(node: CachedNode): boolean {
 function evictionTaints(node: CachedNode, decision: EvictionDecision): string[] {
   const key = evictionTaintForCondition(node);
   if (key === undefined || decision === 'spare') return [];
-  // With the decision `hold`, no new node gets an eviction taint. A node that already has one stays tainted, with the taint that matches
-  // its current condition.
+  // With the decision `hold`, no new node gets an eviction taint. A node that already has one stays tainted,
+  // with the taint that matches its current condition.
   return decision === 'evict' || hasEvictionTaint(node) ? [key] : [];
 }
 

@@ -31,8 +31,9 @@ export function zoneOf(node: CachedNode): string {
 }
 
 /**
- * Returns the state of each zone. A node only counts as ready if it is marked Ready and `isHeartbeatOnTime` reports a recent heartbeat. An
- * outage of many nodes is therefore detected before the first of them is marked Unknown.
+ * Returns the state of each zone. A node only counts as ready if it is marked Ready and `isHeartbeatOnTime`
+ * reports a recent heartbeat. An outage of many nodes is therefore detected before the first of them is
+ * marked Unknown.
  */
 export function zonesOf(
   nodes: readonly CachedNode[],
@@ -49,8 +50,8 @@ export function zonesOf(
 }
 
 /**
- * Whether all zones are fully disrupted, which means that no node is healthy. The likely cause is then the controller manager's own network
- * connection, so no pods are evicted.
+ * Whether all zones are fully disrupted, which means that no node is healthy. The likely cause is then the
+ * controller manager's own network connection, so no pods are evicted.
  */
 export function areAllDown(
   nodes: readonly CachedNode[],
@@ -80,20 +81,24 @@ function rateOf(state: ZoneState, size: number, limits: EvictionLimits): number 
 export class ZonePace {
   readonly #zones = new Map<string, { state: ZoneState; nextMs: number }>();
 
-  /** Returns the milliseconds until the zone's next eviction token. A result of 0 or less means that a token may be available now. */
+  /**
+   * Returns the milliseconds until the zone's next eviction token. A result of 0 or less means that a token
+   * may be available now.
+   */
   msUntilToken(name: string, nowMs: number): number {
     return (this.#zones.get(name)?.nextMs ?? 0) - nowMs;
   }
 
   /**
-   * Tries to take a token. Returns 0 on success, otherwise the milliseconds until the zone's next token, or undefined if eviction is
-   * disabled in the zone.
+   * Tries to take a token. Returns 0 on success, otherwise the milliseconds until the zone's next token, or
+   * undefined if eviction is disabled in the zone.
    */
   take(name: string, { state, evictionRate }: Zone, nowMs: number): number | undefined {
     if (evictionRate <= 0) return undefined;
     const tokenMs = 1000 / evictionRate;
     const last = this.#zones.get(name);
-    // A zone that has just entered PartialDisruption must wait for its first eviction token, because most of its nodes may return soon.
+    // A zone that has just entered PartialDisruption must wait for its first eviction token, because most of
+    // its nodes may return soon.
     const isSlowedDown = state === 'PartialDisruption' && last?.state !== state;
     const nextMs = isSlowedDown ? nowMs + tokenMs : (last?.nextMs ?? 0);
     const isTaken = nextMs <= nowMs;

@@ -6,7 +6,10 @@ import { devices } from './devices/part.ts';
 import { gatewayApi } from './gateway-api/part.ts';
 import { kindAddons } from './kind-addons/part.ts';
 
-/** The optional parts of the controller manager. They are loaded at startup, because they must watch for their objects. */
+/**
+ * The optional parts of the controller manager. They are loaded at startup, because they must watch for their
+ * objects.
+ */
 export const PARTS: readonly (readonly Registration[])[] = [
   csi, // attaches volumes to nodes
   devices, // manages claims for devices, and evicts pods that use tainted devices

@@ -1,10 +1,12 @@
 /**
- * Persistent volume binder — binds claims to volumes, provisions volumes for the lab's own storage classes, and reclaims volumes whose
- * claim is gone.
+ * Persistent volume binder — binds claims to volumes, provisions volumes for the lab's own storage classes,
+ * and reclaims volumes whose claim is gone.
  * Reads: persistentvolumeclaims, persistentvolumes, storageclasses, nodes, pods (cache).
- * Writes: persistentvolumeclaims, persistentvolumes (and their status), nodes (folders to remove), pods (recyclers).
+ * Writes: persistentvolumeclaims, persistentvolumes (and their status), nodes (folders to remove), pods
+ * (recyclers).
  * Invariants
- *   PV-1  a volume is bound to one claim: its claimRef is written first, on condition that the volume has not changed
+ *   PV-1  a volume is bound to one claim: its claimRef is written first, on condition that the volume has not
+ *         changed
  *   PV-2  no volume is reclaimed before the API server itself has confirmed that the claim is gone
  */
 import {
@@ -61,8 +63,8 @@ import { staleWriterWarnings } from './stale-writers.ts';
 
 const WORKERS = 4;
 /**
- * The delay before a new pod's claims are reconciled. Most pods are scheduled within this time, so their claims need no event that says
- * they are waiting.
+ * The delay before a new pod's claims are reconciled. Most pods are scheduled within this time, so their
+ * claims need no event that says they are waiting.
  */
 const UNSCHEDULED_MS = 5000;
 /** Events expire after an hour, so a pending claim repeats the event that says what it is waiting for. */
@@ -77,8 +79,9 @@ const PROVISIONER = 'volume.kubernetes.io/storage-provisioner';
 const BETA_PROVISIONER = 'volume.beta.kubernetes.io/storage-provisioner';
 
 /**
- * Creates the PersistentVolume binder. With `--bind-volumes=false` it acts as an external provisioner alongside another binder. It then
- * only handles claims that the other binder has annotated and volumes that the other binder has released.
+ * Creates the PersistentVolume binder. With `--bind-volumes=false` it acts as an external provisioner
+ * alongside another binder. It then only handles claims that the other binder has annotated and volumes that
+ * the other binder has released.
  */
 export function persistentVolumeBinder(
   deps: ControllerDeps,
@@ -207,8 +210,8 @@ export function persistentVolumeBinder(
   }
 
   /**
-   * Binds the claim by updating the volume first and then the claim. An object that is already up to date is not written. If this is
-   * interrupted, the next reconcile completes the binding.
+   * Binds the claim by updating the volume first and then the claim. An object that is already up to date is
+   * not written. If this is interrupted, the next reconcile completes the binding.
    */
   async function bind(claim: CachedClaim, seen: CachedVolume): Promise<void> {
     if (claim.metadata.deletionTimestamp !== undefined && !isBindCompleted(claim)) return;
@@ -371,7 +374,10 @@ export function persistentVolumeBinder(
     }
   }
 
-  /** A volume stays Failed while its reclamation is retried. Otherwise, each attempt would change its phase and cause the next one. */
+  /**
+   * A volume stays Failed while its reclamation is retried. Otherwise, each attempt would change its phase
+   * and cause the next one.
+   */
   async function markReleased(volume: CachedVolume): Promise<CachedVolume> {
     return volume.status?.phase === 'Failed' ? volume : await setPhase(volume, 'Released');
   }
@@ -431,7 +437,10 @@ export function persistentVolumeBinder(
       await patchSeen(client, Node, node, { metadata: { annotations: { [REMOVE_FOLDERS]: entries } } });
   }
 
-  /** Recycles a volume: runs a pod on the volume's node to delete its contents, after which the volume is available again. */
+  /**
+   * Recycles a volume: runs a pod on the volume's node to delete its contents, after which the volume is
+   * available again.
+   */
   async function recycle(volume: CachedVolume): Promise<void> {
     const pod = recyclerPod(volume);
     if (pod === undefined)

@@ -1,6 +1,7 @@
 /**
- * The lab's built-in provisioner. Its volumes are folders, either local to one node or shared by all nodes. The kubelet creates the folder
- * when a pod mounts the volume. It removes the folder when the Node's `REMOVE_FOLDERS` annotation lists it.
+ * The lab's built-in provisioner. Its volumes are folders, either local to one node or shared by all nodes.
+ * The kubelet creates the folder when a pod mounts the volume. It removes the folder when the Node's
+ * `REMOVE_FOLDERS` annotation lists it.
  */
 import {
   claimRefOf,
@@ -17,8 +18,8 @@ import { type CachedClaim, type CachedClass, type CachedVolume, PROVISIONED_BY }
 export const NODE_DRIVER = 'node.storage.kubelab.dev';
 export const SHARED_DRIVER = 'shared.storage.kubelab.dev';
 /**
- * The name of the provisioner in kind and k3s, which appears in their tutorials. Like `NODE_DRIVER`, that provisioner stores each volume as
- * a folder on one node.
+ * The name of the provisioner in kind and k3s, which appears in their tutorials. Like `NODE_DRIVER`, that
+ * provisioner stores each volume as a folder on one node.
  */
 const LOCAL_PATH = 'rancher.io/local-path';
 /**
@@ -50,7 +51,10 @@ export function provisionerIn({ metadata, spec }: CachedPod): string | undefined
   return runs('k8s-minikube/storage-provisioner') ? 'k8s.io/minikube-hostpath' : undefined;
 }
 
-/** Returns the event message for a claim that is waiting for an external provisioner. The message begins with upstream's text. */
+/**
+ * Returns the event message for a claim that is waiting for an external provisioner. The message begins with
+ * upstream's text.
+ */
 export function waitingFor(provisioner: string): string {
   return (
     `Waiting for a volume to be created either by the external provisioner '${provisioner}' or manually by the ` +
@@ -60,8 +64,8 @@ export function waitingFor(provisioner: string): string {
 }
 
 /**
- * Returns an error message if the claim sets `dataSource`, `dataSourceRef` or `selector`. The built-in provisioners only create new, empty
- * volumes, which would not satisfy such a claim.
+ * Returns an error message if the claim sets `dataSource`, `dataSourceRef` or `selector`. The built-in
+ * provisioners only create new, empty volumes, which would not satisfy such a claim.
  */
 export function unsupportedField({ spec }: CachedClaim): string | undefined {
   const field = (['dataSource', 'dataSourceRef', 'selector'] as const).find(
@@ -70,7 +74,10 @@ export function unsupportedField({ spec }: CachedClaim): string | undefined {
   return field && `kubelab does not implement spec.${field} for its built-in provisioners`;
 }
 
-/** Returns local-path's own error message if the claim asks that provisioner for a volume that several nodes can mount. */
+/**
+ * Returns local-path's own error message if the claim asks that provisioner for a volume that several nodes
+ * can mount.
+ */
 export function unsupportedMode(
   { spec }: CachedClaim,
   { metadata, provisioner }: CachedClass,
@@ -102,7 +109,9 @@ export const classes: readonly NewObject<StorageClass>[] = [
   },
 ];
 
-/** Returns the storage classes of a new lab. A lab like minikube or Docker Desktop has only that tool's class. */
+/**
+ * Returns the storage classes of a new lab. A lab like minikube or Docker Desktop has only that tool's class.
+ */
 export function classesFor(provisioner: string | undefined): readonly NewObject<StorageClass>[] {
   if (provisioner === undefined) return classes;
 
@@ -110,7 +119,10 @@ export function classesFor(provisioner: string | undefined): readonly NewObject<
   return [{ metadata, provisioner, reclaimPolicy: 'Delete', volumeBindingMode: 'Immediate' }];
 }
 
-/** Builds the PersistentVolume for a claim. Returns undefined if the volume is limited to some nodes, and there is no `node`. */
+/**
+ * Builds the PersistentVolume for a claim. Returns undefined if the volume is limited to some nodes, and
+ * there is no `node`.
+ */
 export function volumeFor(
   claim: CachedClaim,
   storageClass: CachedClass,
@@ -157,8 +169,8 @@ export function volumeFor(
 }
 
 /**
- * Locates a volume's folder. `entry` identifies the folder in the `REMOVE_FOLDERS` annotation. `hostname` is the node that has the folder,
- * or undefined if the folder is shared.
+ * Locates a volume's folder. `entry` identifies the folder in the `REMOVE_FOLDERS` annotation. `hostname` is
+ * the node that has the folder, or undefined if the folder is shared.
  */
 export function folderOf(
   volume: CachedVolume,

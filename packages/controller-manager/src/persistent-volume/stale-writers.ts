@@ -1,7 +1,7 @@
 /**
- * Warns a pod if its ReadWriteOnce `shared` volume may still have a writer on an unreachable node. A disk would
- * be detached from that node first, but a shared folder stays writable there. The pod is not delayed, because
- * a node that has lost its network cannot be told from one that has lost power.
+ * Warns a pod if its ReadWriteOnce `shared` volume may still have a writer on an unreachable node. A disk
+ * would be detached from that node first, but a shared folder stays writable there. The pod is not delayed,
+ * because a node that has lost its network cannot be told from one that has lost power.
  */
 import {
   claimNamesOf,
@@ -22,7 +22,9 @@ import { type Enqueue, onLatest } from '../shared/watching.ts';
 import type { CachedClaim } from './plan.ts';
 import { SHARED_DRIVER } from './provisioner.ts';
 
-/** A node that is still reachable this long after a pod was force-deleted has stopped the pod's containers. */
+/**
+ * A node that is still reachable this long after a pod was force-deleted has stopped the pod's containers.
+ */
 const NOTICED_MS = 120_000;
 
 interface ClaimState {
@@ -114,7 +116,9 @@ function claimKeysOf(pod: CachedPod): string[] {
   return pod.spec.nodeName ? claimNamesOf(pod).map((name) => `${pod.metadata.namespace}/${name}`) : [];
 }
 
-/** Whether a node is deleted or silent. The out-of-service taint is a promise that the node is powered off. */
+/**
+ * Whether a node is deleted or silent. The out-of-service taint is a promise that the node is powered off.
+ */
 function mayRunUnseen(node: Cached<Node> | undefined): boolean {
   if (node === undefined) return true;
   const isOff = node.spec.taints?.some(({ key }) => key === OUT_OF_SERVICE) === true;

@@ -1,6 +1,6 @@
 /**
- * Pod garbage collector — deletes pods whose node no longer exists, terminating pods that were never scheduled, and pods that finished
- * long ago.
+ * Pod garbage collector — deletes pods whose node no longer exists, terminating pods that were never
+ * scheduled, and pods that finished long ago.
  * Reads: pods, nodes (cache; a missing node is confirmed with the API server).
  * Writes: pods/status, pod deletions with no grace period.
  * Invariants
@@ -87,7 +87,8 @@ export function podGcController(
   }
 
   /**
-   * Writes the reason to the status first, so that a controller that counts failures (a Job) sees a failed pod instead of a missing one.
+   * Writes the reason to the status first, so that a controller that counts failures (a Job) sees a failed
+   * pod instead of a missing one.
    */
   async function collect({ pod, disruption }: Collectable): Promise<void> {
     try {

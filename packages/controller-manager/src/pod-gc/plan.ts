@@ -23,7 +23,10 @@ export interface Collectable {
   readonly disruption: { readonly reason: string; readonly message: string } | undefined;
 }
 
-/** Returns the pods that no kubelet will ever remove, without duplicates, in the order of upstream's four checks. */
+/**
+ * Returns the pods that no kubelet will ever remove, without duplicates, in the order of upstream's four
+ * checks.
+ */
 export function collectablePods({ pods, nodes, lostNodes, terminatedThreshold }: GcView): Collectable[] {
   const found = new Map<string, Collectable>();
   const add = (pod: CachedPod, disruption?: Collectable['disruption']) =>
@@ -33,7 +36,8 @@ export function collectablePods({ pods, nodes, lostNodes, terminatedThreshold }:
     for (const pod of terminated.slice(0, Math.max(0, terminated.length - terminatedThreshold))) add(pod);
   }
   for (const pod of pods) {
-    // Never delete a pod that represents one of the lab's own processes, because the process runs even if its Node does not exist.
+    // Never delete a pod that represents one of the lab's own processes, because the process runs even if its
+    // Node does not exist.
     if (isMemberPod(pod)) continue;
     const node = nodes.get(pod.spec.nodeName ?? '');
     if (isTerminating(pod) && node !== undefined && isOutOfService(node)) add(pod);

@@ -1,4 +1,7 @@
-/** Removes the finalizer of a deleted PodGroup once all of its pods have finished. The API server adds the finalizer during admission. */
+/**
+ * Removes the finalizer of a deleted PodGroup once all of its pods have finished. The API server adds the
+ * finalizer during admission.
+ */
 import { isPodTerminal, isTerminating, Pod, PodGroup } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
 import { enqueueSelf, onAny } from '../shared/watching.ts';

@@ -7,9 +7,10 @@
  *
  * Reads: replicasets, pods (cache). Writes: pods, replicasets/status.
  * Invariants
- *   RS-1  a pod belongs to the set if its controllerRef has the set's uid and the selector matches; matching orphans are adopted, and
- *         owned pods that no longer match are released
- *   RS-2  no pod is created or deleted until the cache shows the set's earlier creates and deletes (expectations)
+ *   RS-1  a pod belongs to the set if its controllerRef has the set's uid and the selector matches; matching
+ *         orphans are adopted, and owned pods that no longer match are released
+ *   RS-2  no pod is created or deleted until the cache shows the set's earlier creates and deletes
+ *         (expectations)
  *   RS-3  at most BURST_PODS_MAX writes per pass
  */
 import {
@@ -61,7 +62,10 @@ export function replicaSetController(deps: ControllerDeps): ControllerSpec {
   });
 }
 
-/** Creates the controller for ReplicaSets or ReplicationControllers. The two kinds differ only in their selector format. */
+/**
+ * Creates the controller for ReplicaSets or ReplicationControllers. The two kinds differ only in their
+ * selector format.
+ */
 export function replicaController(deps: ControllerDeps, kind: ReplicaKind): ControllerSpec {
   const { client, informers, clock } = deps;
   const sets: Informer<ReplicaOwner> = informers.of(kind.type);
@@ -93,13 +97,14 @@ export function replicaController(deps: ControllerDeps, kind: ReplicaKind): Cont
     }
     const nextCheckMs = await writeStatus(set, owned, failed?.failure);
     if (failed !== undefined) throw failed.error;
-    // While a ReplicaSet is scaling, reconcile it again without a pause, as soon as the cache reflects the controller's latest writes.
+    // While a ReplicaSet is scaling, reconcile it again without a pause, as soon as the cache reflects the
+    // controller's latest writes.
     return restAfter(isResizing ? 0 : owned.length, ownedPods.nextCheckMs(set, nextCheckMs));
   }
 
   /**
-   * Returns the pods of all ReplicaSets that have the same owner as `set`. Scaling down considers all of these pods, so that the Deployment
-   * as a whole stays spread across the nodes.
+   * Returns the pods of all ReplicaSets that have the same owner as `set`. Scaling down considers all of
+   * these pods, so that the Deployment as a whole stays spread across the nodes.
    */
   function relatedPods(set: CachedOwner, owned: readonly CachedPod[]): readonly CachedPod[] {
     const controller = controllerOf(set);

@@ -1,9 +1,11 @@
 /**
- * ResourceQuota controller — updates the limits and the usage in each quota's status. The API servers increase `used` when they create
- * objects; this controller reduces it when objects are deleted, use less, or no longer match the quota's scopes.
+ * ResourceQuota controller — updates the limits and the usage in each quota's status. The API servers
+ * increase `used` when they create objects; this controller reduces it when objects are deleted, use less, or
+ * no longer match the quota's scopes.
  * Reads: resourcequotas, pods (cache); the objects that a quota counts (live). Writes: resourcequotas/status.
  * Invariants
- *   RQ-1  objects are listed and counted after the quota is read, so that the status update loses no usage that was added meanwhile
+ *   RQ-1  objects are listed and counted after the quota is read, so that the status update loses no usage
+ *         that was added meanwhile
  */
 import {
   addLists,
@@ -33,11 +35,14 @@ import { UsageMonitors } from './monitors.ts';
 /** Deletions often come in bursts, so wait this long and recount once. */
 const COLLECT_MS = 200;
 const RESYNC_MS = 300_000;
-/** The interval between discovery retries while a quota counts a resource that the API server does not serve. */
+/**
+ * The interval between discovery retries while a quota counts a resource that the API server does not serve.
+ */
 const REDISCOVER_MS = 30_000;
 /**
- * The delay before a quota's usage is counted a second time. Admission does not charge objects to a quota until the quota's status lists
- * its limits. If such an object has not been stored yet, the first count misses it.
+ * The delay before a quota's usage is counted a second time. Admission does not charge objects to a quota
+ * until the quota's status lists its limits. If such an object has not been stored yet, the first count
+ * misses it.
  */
 const RECOUNT_MS = 1000;
 
@@ -49,7 +54,10 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
   let discovered: { readonly discovery: Discovery; readonly atMs: number } | undefined;
   let countAgain: (namespace: string) => void = () => undefined;
   let countAllAgain: () => void = () => undefined;
-  /** A fingerprint of the object's usage and scopes for the quotas in its namespace. A change triggers a recount. */
+  /**
+   * A fingerprint of the object's usage and scopes for the quotas in its namespace. A change triggers a
+   * recount.
+   */
   const footprint = (type: NamedResource, object: DeepReadonly<KubeObject>): string => {
     const relevant = quotas.byNamespace(object.metadata.namespace ?? '');
     if (relevant.length === 0) return '';
@@ -92,8 +100,8 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
     async reconcile(key) {
       const { namespace, name } = splitKey(key);
       if (quotas.get(key) === undefined) return done;
-      // RQ-1: read the quota before the objects that it counts. Use a list request, because upstream's role for this controller does not
-      // allow get.
+      // RQ-1: read the quota before the objects that it counts. Use a list request, because upstream's role
+      // for this controller does not allow get.
       const { items } = await client.list(ResourceQuota, {
         namespace,
         fieldSelector: `metadata.name=${name}`,
@@ -121,7 +129,8 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
           unknown.push(...quotaNamesOf(type, names));
         }
       }
-      // If a resource cannot be listed, keep its previous count, and still update the counts of the other resources.
+      // If a resource cannot be listed, keep its previous count, and still update the counts of the other
+      // resources.
       const known = names.filter((each) => !unknown.includes(each));
       const status = {
         hard,
@@ -159,8 +168,8 @@ export function resourceQuotaController(deps: ControllerDeps, signal: AbortSigna
 }
 
 /**
- * Finds the API resources that a quota's resource names refer to. In the result, `unserved` lists the `count/…` names that match no API
- * resource. `unknown` lists the names whose API group failed discovery.
+ * Finds the API resources that a quota's resource names refer to. In the result, `unserved` lists the
+ * `count/…` names that match no API resource. `unknown` lists the names whose API group failed discovery.
  */
 function resourcesFor(names: readonly string[], { resources, failures }: Discovery) {
   const counted = resources.filter(

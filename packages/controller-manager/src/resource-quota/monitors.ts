@@ -6,13 +6,16 @@ interface Handlers {
   readonly footprint: (type: ServedType, object: KubeObject) => string;
   /** Called when an object is deleted or its footprint (quota usage and scopes) changes. */
   readonly onChange: (namespace: string) => void;
-  /** Called when a watched API version is no longer served. The watch has ended by then, and the next call to `follow` starts a new one. */
+  /**
+   * Called when a watched API version is no longer served. The watch has ended by then, and the next call to
+   * `follow` starts a new one.
+   */
   readonly onNotServed: () => void;
 }
 
 /**
- * Watches the resources that a quota counts. For each object, it keeps only the namespace and a summary of the object's quota usage and
- * scopes.
+ * Watches the resources that a quota counts. For each object, it keeps only the namespace and a summary of
+ * the object's quota usage and scopes.
  */
 export class UsageMonitors {
   readonly #deps: ControllerDeps;

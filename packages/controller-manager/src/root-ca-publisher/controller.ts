@@ -1,5 +1,6 @@
 /**
- * Root CA publisher — maintains the ConfigMap `kube-root-ca.crt` in every namespace. Pods use it to verify the API server's certificate.
+ * Root CA publisher — maintains the ConfigMap `kube-root-ca.crt` in every namespace. Pods use it to verify
+ * the API server's certificate.
  * Reads: namespaces, the ConfigMaps of that name (cache). Writes: configmaps.
  */
 import { ConfigMap, isStatus, Namespace } from '@kubelab/api';

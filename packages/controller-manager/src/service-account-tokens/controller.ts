@@ -1,8 +1,10 @@
 /**
- * Tokens controller — writes a signed token into each Secret of type kubernetes.io/service-account-token, and deletes the Secret if its
- * service account no longer exists. Pods do not need these Secrets, because the kubelet gives them bound tokens.
+ * Tokens controller — writes a signed token into each Secret of type kubernetes.io/service-account-token, and
+ * deletes the Secret if its service account no longer exists. Pods do not need these Secrets, because the
+ * kubelet gives them bound tokens.
  *
- * Reads: such secrets, serviceaccounts (cache; a missing account is confirmed with the API server). Writes: secrets.
+ * Reads: such secrets, serviceaccounts (cache; a missing account is confirmed with the API server).
+ * Writes: secrets.
  */
 import { Secret, ServiceAccount } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
@@ -70,7 +72,10 @@ export function tokensController(
   }
 }
 
-/** Signs tokens with the cluster's service-account key (RSA or ECDSA, PEM). Throws if the text is not such a key. */
+/**
+ * Signs tokens with the cluster's service-account key (RSA or ECDSA, PEM). Throws if the text is not such a
+ * key.
+ */
 export class TokenSigner {
   readonly #key: KeyObject;
   readonly #hashBits: number;

@@ -1,6 +1,6 @@
 /**
- * ServiceAccount controller — ensures that every namespace has a `default` service account. Reads: namespaces, the `default` service
- * accounts (cache). Writes: serviceaccounts.
+ * ServiceAccount controller — ensures that every namespace has a `default` service account. Reads:
+ * namespaces, the `default` service accounts (cache). Writes: serviceaccounts.
  */
 import { isStatus, Namespace, ServiceAccount } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';

@@ -13,8 +13,8 @@ import { ifThere, patchSeen } from '../shared/writes.ts';
 
 const FINALIZER = 'networking.k8s.io/service-cidr-finalizer';
 /**
- * How long to delay the deletion of a ServiceCIDR. An API server may keep assigning addresses from the range until it has observed the
- * deletion.
+ * How long to delay the deletion of a ServiceCIDR. An API server may keep assigning addresses from the range
+ * until it has observed the deletion.
  */
 const DELETION_GRACE_MS = 10_000;
 const READY = { status: 'True', reason: '', message: 'Kubernetes Service CIDR is ready' };
@@ -85,8 +85,8 @@ export function serviceCidrController({ client, informers, clock }: ControllerDe
 
   async function setReady(cidr: CachedCidr, wanted: typeof READY): Promise<void> {
     const before = getCondition(cidr.status?.conditions, 'Ready');
-    // Compare only the condition's `status` and ignore its message, because the API server writes a different message for the default
-    // ServiceCIDR.
+    // Compare only the condition's `status` and ignore its message, because the API server writes a different
+    // message for the default ServiceCIDR.
     if (before?.status === wanted.status) return;
     const condition = { type: 'Ready', ...wanted, lastTransitionTime: rfc3339(clock.now()) };
     const patch = { metadata: { uid: cidr.metadata.uid }, status: { conditions: [condition] } };

@@ -42,8 +42,8 @@ export class AddressRange {
 }
 
 /**
- * Returns an address range at the end of this machine's subnet. The range is unlikely to be in use, because the container engine assigns
- * addresses from the start of the subnet.
+ * Returns an address range at the end of this machine's subnet. The range is unlikely to be in use, because
+ * the container engine assigns addresses from the start of the subnet.
  */
 export function endOfOwnNetwork(
   interfaces: Readonly<
@@ -65,8 +65,8 @@ export function endOfOwnNetwork(
 }
 
 /**
- * Reports whether an interface's address is in the network `text`. Used to skip the node's pod bridge when looking for the node's own
- * network.
+ * Reports whether an interface's address is in the network `text`. Used to skip the node's pod bridge when
+ * looking for the node's own network.
  */
 function isWithin(cidr: string | null, text: string): boolean {
   const network = parseNetwork(text);

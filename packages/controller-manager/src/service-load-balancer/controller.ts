@@ -1,10 +1,11 @@
 /**
- * Service load balancer controller — assigns each Service of type LoadBalancer one address per IP family from the lab's network, like a
- * cloud provider. The kube-proxy on each node forwards the Service's traffic.
+ * Service load balancer controller — assigns each Service of type LoadBalancer one address per IP family from
+ * the lab's network, like a cloud provider. The kube-proxy on each node forwards the Service's traffic.
  * Reads: services, deployments (cache). Writes: services/status, including the cleanup finalizer.
  * Invariants
  *   LBA-1  an address belongs to one Service
- *   LBA-2  a Service keeps its address as long as its type is LoadBalancer and the address is still in the lab's network
+ *   LBA-2  a Service keeps its address as long as its type is LoadBalancer and the address is still in the
+ *          lab's network
  *   LBA-3  a Service has the cleanup finalizer before it gets an address, and loses it only when it has no
  *          address from this controller
  *   LBA-4  a Service that another load balancer handles is left to it, and gets an event
@@ -28,12 +29,15 @@ import { AddressRange } from './address-range.ts';
 import { isMetalLb } from './metallb.ts';
 
 /**
- * The retry interval when no address is free. Retries are needed because an address can be released without an event that this controller
- * sees.
+ * The retry interval when no address is free. Retries are needed because an address can be released without
+ * an event that this controller sees.
  */
 const FULL_RETRY_MS = 30_000;
 const FINALIZER = 'service.kubernetes.io/load-balancer-cleanup';
-/** A Service only has this condition while it cannot get an address. Unlike an event, it does not expire, and a Gateway can repeat it. */
+/**
+ * A Service only has this condition while it cannot get an address. Unlike an event, it does not expire, and
+ * a Gateway can repeat it.
+ */
 const ASSIGNED = 'kubelab.dev/AddressAssigned';
 /** An address that is removed once is replaced. If it happens again, a controller is removing it. */
 const REMOVALS_MAX = 2;
@@ -49,7 +53,10 @@ export function serviceLoadBalancerController(
   const isOff = range === 'none';
   const ranges = splitList(isOff ? '' : range).map((text) => new AddressRange(text));
   const isOurs = (address: string) => ranges.some((one) => one.has(address));
-  /** The addresses that were just assigned to each Service. An entry is retained until the cache reflects the assignment. */
+  /**
+   * The addresses that were just assigned to each Service. An entry is retained until the cache reflects the
+   * assignment.
+   */
   const justAssigned = new Map<string, readonly string[]>();
   /** How often something else has removed each Service's address. */
   const removals = new Map<string, number>();
@@ -144,7 +151,8 @@ export function serviceLoadBalancerController(
         given.push(ip);
       }
       events.event(service, 'Normal', 'EnsuringLoadBalancer', 'Ensuring load balancer');
-      // The name comes first, because scripts read the first entry. Ingresses and Gateways keep only their IPs.
+      // The name comes first, because scripts read the first entry. Ingresses and Gateways keep only their
+      // IPs.
       const named = hostname === '' || isForIngresses(service) ? [] : [{ hostname }];
       await write(service, { ingress: [...named, ...given.map((ip) => ({ ip, ipMode: 'VIP' }))] });
       justAssigned.set(key, given);
@@ -187,7 +195,9 @@ export function serviceLoadBalancerController(
     });
   }
 
-  /** Takes back the Service's addresses. Addresses that another controller has published stay in the status. */
+  /**
+   * Takes back the Service's addresses. Addresses that another controller has published stay in the status.
+   */
   async function release(service: DeepReadonly<Service>): Promise<void> {
     events.event(service, 'Normal', 'DeletingLoadBalancer', 'Deleting load balancer');
     await write(service, {
@@ -197,7 +207,10 @@ export function serviceLoadBalancerController(
     events.event(service, 'Normal', 'DeletedLoadBalancer', 'Deleted load balancer');
   }
 
-  /** Writes through the status subresource. As in upstream, the controller has no permission to update the Service itself. */
+  /**
+   * Writes through the status subresource. As in upstream, the controller has no permission to update the
+   * Service itself.
+   */
   async function write(
     service: DeepReadonly<Service>,
     {
@@ -232,8 +245,8 @@ export function serviceLoadBalancerController(
 }
 
 /**
- * Reports whether this controller handles the Service: it must have the type LoadBalancer and not be terminating.
- * A `loadBalancerClass` means that another controller handles it.
+ * Reports whether this controller handles the Service: it must have the type LoadBalancer and not be
+ * terminating. A `loadBalancerClass` means that another controller handles it.
  */
 function isBalanced({ metadata, spec }: DeepReadonly<Service>): boolean {
   return (

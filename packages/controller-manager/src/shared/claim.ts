@@ -19,8 +19,8 @@ export type Claimer<T> = (
 ) => Promise<Cached<T>[]>;
 
 /**
- * Returns a function that adopts and releases objects for an owner. Must be called before the informers start, because it adds an index of
- * orphaned objects. Adopted objects get the `finalizer`, if one is given.
+ * Returns a function that adopts and releases objects for an owner. Must be called before the informers
+ * start, because it adds an index of orphaned objects. Adopted objects get the `finalizer`, if one is given.
  */
 export function claimer<T extends KubeObject>(
   { client, informers }: Pick<ControllerDeps, 'client' | 'informers'>,
@@ -39,8 +39,9 @@ export function claimer<T extends KubeObject>(
   };
 
   /**
-   * Adopts and releases objects according to the plan, and returns the owner's objects. Before adopting, checks with the API server that
-   * the owner still exists, because the cache may be stale. Every write uses the object's uid and resourceVersion as preconditions.
+   * Adopts and releases objects according to the plan, and returns the owner's objects. Before adopting,
+   * checks with the API server that the owner still exists, because the cache may be stale. Every write uses
+   * the object's uid and resourceVersion as preconditions.
    */
   async function carryOut(owner: Cached<KubeObject>, plan: ClaimPlan<Cached<T>>): Promise<Cached<T>[]> {
     const { owned, toAdopt, toRelease } = plan;
@@ -87,9 +88,9 @@ interface ClaimPlan<T> {
 }
 
 /**
- * RS-1: an object belongs to the owner if its controllerRef names the owner and the selector matches. Matching orphans are adopted, and
- * owned objects that no longer match are released. Objects that are being deleted are not changed, and an owner that is being deleted
- * adopts nothing.
+ * RS-1: an object belongs to the owner if its controllerRef names the owner and the selector matches.
+ * Matching orphans are adopted, and owned objects that no longer match are released. Objects that are being
+ * deleted are not changed, and an owner that is being deleted adopts nothing.
  */
 function planClaim<T extends Cached<KubeObject>>(
   owner: Cached<KubeObject>,

@@ -9,15 +9,16 @@ const PHASE_ORDER: Readonly<Record<string, number>> = { Pending: 0, Unknown: 1, 
 interface Ranked {
   readonly pod: CachedPod;
   /**
-   * The number of related pods on the same node. Pods are related if they belong to the same ReplicaSet, or to ReplicaSets with the same
-   * owner.
+   * The number of related pods on the same node. Pods are related if they belong to the same ReplicaSet, or
+   * to ReplicaSets with the same owner.
    */
   readonly neighbours: number;
 }
 
 /**
- * Returns the pods to delete, least useful first (upstream's `ActivePodsWithRanks`). The criteria, in order, are: unassigned, pending, not
- * ready, low deletion cost, many related pods on the same node, ready for the shortest time, most restarts, youngest.
+ * Returns the pods to delete, least useful first (upstream's `ActivePodsWithRanks`). The criteria, in order,
+ * are: unassigned, pending, not ready, low deletion cost, many related pods on the same node, ready for the
+ * shortest time, most restarts, youngest.
  *
  * `related` contains the active pods of all ReplicaSets that have the same controller.
  */
@@ -68,8 +69,8 @@ function byUid(a: CachedPod, b: CachedPod): number {
 }
 
 /**
- * Sorts younger pods first, comparing ages on a logarithmic scale (`LogarithmicScaleDown`) so that deletions are spread out. Returns
- * undefined if both ages fall into the same power-of-two bucket.
+ * Sorts younger pods first, comparing ages on a logarithmic scale (`LogarithmicScaleDown`) so that deletions
+ * are spread out. Returns undefined if both ages fall into the same power-of-two bucket.
  */
 function compareAges(sinceA: number, sinceB: number, nowMs: number): number | undefined {
   if (sinceA === sinceB) return 0;

@@ -1,6 +1,6 @@
 /**
- * Tests the controllers that use API discovery. The cases include a kind that is not served in its group's preferred version, and kinds
- * whose served versions change.
+ * Tests the controllers that use API discovery. The cases include a kind that is not served in its group's
+ * preferred version, and kinds whose served versions change.
  */
 import assert from 'node:assert/strict';
 import { test, type TestContext } from 'node:test';
@@ -45,8 +45,8 @@ const collector = (deps: ControllerDeps, signal: AbortSignal) => [garbageCollect
 test("GC-2 a dependent survives a change of its owner's served API version, and is deleted with the owner", async (t) => {
   const { client, quiet, pass } = await start(t, collector);
   client.replaceServed(Old, OldBeta);
-  // Add a second owner that does not exist. This makes the garbage collector look up both owners while it still knows only the old API
-  // version.
+  // Add a second owner that does not exist. This makes the garbage collector look up both owners while it
+  // still knows only the old API version.
   const missing = { apiVersion: 'v1', kind: 'ConfigMap', name: 'missing', uid: 'uid-missing' };
   client.seed(ConfigMap, { metadata: { ...a, ownerReferences: [...ownerReferences, missing] } });
   await quiet();

@@ -18,7 +18,10 @@ export interface Discovery {
   readonly failures: readonly DiscoveryFailure[];
 }
 
-/** Discovers the API server's resources, excluding subresources. Throws if the list of API groups cannot be fetched. */
+/**
+ * Discovers the API server's resources, excluding subresources. Throws if the list of API groups cannot be
+ * fetched.
+ */
 export async function discover(client: Pick<KubeClient, 'raw'>): Promise<Required<Discovery>> {
   const { resources, allVersions, failures } = await discoverResources((path) => client.raw('get', path));
   return { resources: resources.map(servedType), allVersions: allVersions.map(servedType), failures };
@@ -31,8 +34,8 @@ function servedType(found: DiscoveredResource): ServedType {
 }
 
 /**
- * Reports whether the error is a 404 without `details.name`. Such a 404 means that the API server does not serve the resource in that
- * version, so the object itself may still exist.
+ * Reports whether the error is a 404 without `details.name`. Such a 404 means that the API server does not
+ * serve the resource in that version, so the object itself may still exist.
  */
 export function isNotServed(error: unknown): boolean {
   return isStatus(error, 'NotFound') && !error.status.details?.name;

@@ -1,7 +1,9 @@
 /**
- * Revisions of a pod template, stored as ControllerRevisions. StatefulSets and DaemonSets use them for rollouts and rollbacks.
+ * Revisions of a pod template, stored as ControllerRevisions. StatefulSets and DaemonSets use them for
+ * rollouts and rollbacks.
  * Invariants
- *   HIST-1  a revision is found by its template, never by its hash, so that pods are only replaced if the template changes
+ *   HIST-1  a revision is found by its template, never by its hash, so that pods are only replaced if the
+ *           template changes
  */
 import {
   canonicalJson,
@@ -61,10 +63,11 @@ export function revisionHistory<O extends Owner>(
   return { watch: (enqueue: Enqueue) => onOwned(revisions, owners, type, enqueue, selects), sync, truncate };
 
   /**
-   * Returns the owner's ControllerRevisions (`own`) and the one for its current template (`present`). `present` may be undefined if the
-   * owner or its namespace is being deleted.
+   * Returns the owner's ControllerRevisions (`own`) and the one for its current template (`present`).
+   * `present` may be undefined if the owner or its namespace is being deleted.
    *
-   * HIST-1: orphaned revisions are adopted first, so that a recreated owner finds the revision that its adopted pods use.
+   * HIST-1: orphaned revisions are adopted first, so that a recreated owner finds the revision that its
+   * adopted pods use.
    */
   async function sync(
     owner: Cached<Owner>,
@@ -77,8 +80,8 @@ export function revisionHistory<O extends Owner>(
   }
 
   /**
-   * Deletes the oldest unused ControllerRevisions that exceed the owner's history limit. A revision is unused if no pod or rollout needs
-   * it.
+   * Deletes the oldest unused ControllerRevisions that exceed the owner's history limit. A revision is unused
+   * if no pod or rollout needs it.
    */
   async function truncate(
     owner: Cached<Owner>,
@@ -106,14 +109,15 @@ export function planHistory(
   revisions: readonly CachedRevision[],
 ): HistoryPlan {
   const { template } = owner.spec;
-  // Sort the keys as Go does, because clients such as `kubectl rollout undo` compare revisions and templates byte by byte.
+  // Sort the keys as Go does, because clients such as `kubectl rollout undo` compare revisions and templates
+  // byte by byte.
   const data = JSON.parse(
     canonicalJson({ spec: { template: { ...template, $patch: 'replace' } } }),
   ) as Record<string, unknown>;
   const sorted = revisions.toSorted(byRevision);
   const newest = sorted.at(-1);
-  // HIST-1: if several revisions have this template, prefer the one that pods use. Choosing another revision would replace the pods
-  // needlessly.
+  // HIST-1: if several revisions have this template, prefer the one that pods use. Choosing another revision
+  // would replace the pods needlessly.
   const equal = sorted.filter((revision) => semanticEqual(revision.data, data));
   const found = equal.findLast(hasPods) ?? equal.at(-1);
   const next = (newest?.revision ?? 0) + 1;
@@ -139,9 +143,9 @@ export function planHistory(
 }
 
 /**
- * Creates or renumbers a ControllerRevision as planned, and returns the revision for the current template. Duplicates are impossible,
- * because a revision's name is derived from its content. Returns undefined if the namespace is being deleted, since no rollout is needed
- * there.
+ * Creates or renumbers a ControllerRevision as planned, and returns the revision for the current template.
+ * Duplicates are impossible, because a revision's name is derived from its content. Returns undefined if the
+ * namespace is being deleted, since no rollout is needed there.
  */
 async function carryOutHistory(client: KubeClient, plan: HistoryPlan): Promise<CachedRevision | undefined> {
   const { found, create, renumber } = plan;

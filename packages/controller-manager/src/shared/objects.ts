@@ -37,7 +37,10 @@ export function sum<T>(items: readonly T[], of: (item: T) => number): number {
   return items.reduce((total, item) => total + of(item), 0);
 }
 
-/** Returns the existing conditions of a status, including those of other writers, so that the next status can keep them. */
+/**
+ * Returns the existing conditions of a status, including those of other writers, so that the next status can
+ * keep them.
+ */
 export function conditionsOf<C>(owner: {
   readonly status?: { readonly conditions?: readonly Cached<C>[] | undefined } | undefined;
 }): { conditions?: C[] } {

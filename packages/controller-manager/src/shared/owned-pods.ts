@@ -67,8 +67,8 @@ export class OwnedPods<O extends KubeObject> {
     this.#enqueue = enqueue;
     const { owners, type, matcherOf } = this.#of;
     owners.addHandler({ onDelete: (owner) => this.#expectations.forget(uidOf(owner)) });
-    // When a pod is deleted, find the matching expectation by the pod itself. Its current owner cannot be used, because the pod may have
-    // been orphaned in the meantime.
+    // When a pod is deleted, find the matching expectation by the pod itself. Its current owner cannot be
+    // used, because the pod may have been orphaned in the meantime.
     this.#pods.addHandler({
       onAdd: (pod) => this.#expectations.creationObserved(controllerOf(pod)?.uid ?? ''),
       onUpdate: (_old, pod) => isTerminating(pod) && this.#gone(pod),
@@ -78,16 +78,17 @@ export class OwnedPods<O extends KubeObject> {
   }
 
   /**
-   * Reports whether the owner's expectations are met. Call this before `claim`. Otherwise a pod that arrives between the two calls would
-   * count as observed but be missing from `claim`'s result.
+   * Reports whether the owner's expectations are met. Call this before `claim`. Otherwise a pod that arrives
+   * between the two calls would count as observed but be missing from `claim`'s result.
    */
   areMet(owner: Cached<O>): boolean {
     return this.#expectations.areMet(uidOf(owner));
   }
 
   /**
-   * Returns the shortest of `delaysMs` and the time until the owner's expectations expire. If a pod is created
-   * and deleted while the watch is broken, the cache never shows it, and no event would queue its owner again.
+   * Returns the shortest of `delaysMs` and the time until the owner's expectations expire. If a pod is
+   * created and deleted while the watch is broken, the cache never shows it, and no event would queue its
+   * owner again.
    */
   nextCheckMs(owner: Cached<O>, ...delaysMs: (number | undefined)[]): number | undefined {
     const all = [...delaysMs, this.#expectations.msUntilExpiry(uidOf(owner))].filter(
@@ -138,7 +139,9 @@ export class OwnedPods<O extends KubeObject> {
     return outcomes.find((outcome) => outcome.status === 'rejected')?.reason;
   }
 
-  /** Creates one pod. Returns false if the namespace is being deleted, in which case the pod is not needed. */
+  /**
+   * Creates one pod. Returns false if the namespace is being deleted, in which case the pod is not needed.
+   */
   async #createOne(owner: Cached<KubeObject>, pod: NewObject<Pod>): Promise<boolean> {
     try {
       const created = await this.#deps.client.create(Pod, pod);

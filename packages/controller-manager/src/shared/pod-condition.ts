@@ -5,8 +5,8 @@ import type { CachedPod } from './pods.ts';
 import { ifThere } from './writes.ts';
 
 /**
- * Sets one condition of a pod, with the pod's uid as a precondition. Conditions of other types are left unchanged, so that several
- * controllers can write conditions of the same pod without conflicts.
+ * Sets one condition of a pod, with the pod's uid as a precondition. Conditions of other types are left
+ * unchanged, so that several controllers can write conditions of the same pod without conflicts.
  */
 export async function setPodCondition(
   client: KubeClient,
@@ -26,8 +26,8 @@ export async function setPodCondition(
 }
 
 /**
- * Sets the pod's `DisruptionTarget` condition, which tells Jobs and users why the pod was terminated, and then deletes the pod. Both
- * requests have the pod's uid as a precondition.
+ * Sets the pod's `DisruptionTarget` condition, which tells Jobs and users why the pod was terminated, and
+ * then deletes the pod. Both requests have the pod's uid as a precondition.
  */
 export async function evictPod(
   client: KubeClient,

@@ -5,7 +5,8 @@ import { type Cached, timeMs } from './objects.ts';
 export type CachedPod = Cached<Pod>;
 
 /**
- * Returns the milliseconds until a pod has been ready for `minReadySeconds`: 0 if it is already available, undefined if it is not ready.
+ * Returns the milliseconds until a pod has been ready for `minReadySeconds`: 0 if it is already available,
+ * undefined if it is not ready.
  */
 export function msUntilAvailable(pod: CachedPod, minReadySeconds: number, nowMs: number): number | undefined {
   const ready = getCondition(pod.status?.conditions, 'Ready');

@@ -5,11 +5,11 @@ const PODS_MIN = 200;
 const PODS_PER_MS = 20;
 
 /**
- * Returns a reconcile result that delays the next reconcile of the same key. The delay is proportional to `podCount`, the number of pods or
- * nodes that this reconcile handled: 10,000 pods give half a second.
+ * Returns a reconcile result that delays the next reconcile of the same key. The delay is proportional to
+ * `podCount`, the number of pods or nodes that this reconcile handled: 10,000 pods give half a second.
  *
- * A change to one pod or node triggers a reconcile of all of them, so without the delay the total work would be quadratic. With it, the
- * next reconcile handles many changes at once.
+ * A change to one pod or node triggers a reconcile of all of them, so without the delay the total work would
+ * be quadratic. With it, the next reconcile handles many changes at once.
  */
 export function restAfter(podCount: number, requeueAfterMs?: number): Result {
   return {

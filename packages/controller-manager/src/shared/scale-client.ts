@@ -6,7 +6,10 @@ import { discover, isNotServed, type ServedType } from './discovery.ts';
 const DISCOVERY_MAX_AGE_MS = 30_000;
 const UPDATE_ATTEMPTS_MAX = 5;
 
-/** Accesses the `scale` subresource of objects of any kind, including kinds that were registered after startup. */
+/**
+ * Accesses the `scale` subresource of objects of any kind, including kinds that were registered after
+ * startup.
+ */
 export class ScaleClient {
   readonly #client: KubeClient;
   readonly #clock: Clock;
@@ -32,8 +35,9 @@ export class ScaleClient {
   }
 
   /**
-   * Sets the target's replica count. It uses an update instead of a patch, because upstream's RBAC role does not allow patching `scale`.
-   * The update is retried on a conflict, which any change to the target's status can cause.
+   * Sets the target's replica count. It uses an update instead of a patch, because upstream's RBAC role does
+   * not allow patching `scale`. The update is retried on a conflict, which any change to the target's status
+   * can cause.
    */
   async setReplicas(target: CrossVersionObjectReference, namespace: string, replicas: number): Promise<void> {
     for (let attempt = 1; ; attempt++) {
@@ -50,8 +54,8 @@ export class ScaleClient {
   }
 
   /**
-   * Resolves the target's kind to an API resource, preferring a version that has the `scale` subresource. Throws if the API server does not
-   * serve the kind.
+   * Resolves the target's kind to an API resource, preferring a version that has the `scale` subresource.
+   * Throws if the API server does not serve the kind.
    */
   async typeOf({ apiVersion = 'v1', kind }: CrossVersionObjectReference): Promise<ServedType> {
     const { group } = parseGroupVersion(apiVersion);

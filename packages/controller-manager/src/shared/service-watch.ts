@@ -4,7 +4,10 @@ import { fieldsAffectingEndpoints, type CachedService } from './endpoint-address
 import type { CachedPod } from './pods.ts';
 import { type Enqueue, enqueueSelf } from './watching.ts';
 
-/** Matches Services and pods with each other. Must be called before the informers start, because it adds indexes. */
+/**
+ * Matches Services and pods with each other. Must be called before the informers start, because it adds
+ * indexes.
+ */
 export function serviceSelection(services: Informer<Service>, pods: Informer<Pod>) {
   const podsMatching = indexByLabels(pods);
   const servicesOf = indexBySelector(services, (service) =>
@@ -18,8 +21,8 @@ export function serviceSelection(services: Informer<Service>, pods: Informer<Pod
     podsOf: ({ metadata, spec }: CachedService): CachedPod[] =>
       podsMatching(metadata.namespace, labelSetMatcher(spec.selector)),
     /**
-     * Queues a Service when the Service or one of the pods that it selects changes. For a pod update, both the old and the new labels are
-     * matched.
+     * Queues a Service when the Service or one of the pods that it selects changes. For a pod update, both
+     * the old and the new labels are matched.
      */
     watch(enqueue: Enqueue): void {
       enqueueSelf(services, enqueue);
@@ -36,7 +39,10 @@ export function serviceSelection(services: Informer<Service>, pods: Informer<Pod
   };
 }
 
-/** Reports whether the Service has a selector. Controllers do not manage the endpoints of a Service without a selector. */
+/**
+ * Reports whether the Service has a selector. Controllers do not manage the endpoints of a Service without a
+ * selector.
+ */
 export function hasSelector(service: CachedService): boolean {
   return service.spec.selector !== undefined && Object.keys(service.spec.selector).length > 0;
 }

@@ -2,9 +2,9 @@
 const AT_ONCE_MAX = 64;
 
 /**
- * Calls `fn` for each index from 0 to `count - 1`, like upstream's `slowStartBatch`. The concurrency starts at one and grows with each
- * success. No new call starts after a failure, so a quota that rejects every pod costs one request instead of `count`. Returns the number
- * of successes and the first error.
+ * Calls `fn` for each index from 0 to `count - 1`, like upstream's `slowStartBatch`. The concurrency starts
+ * at one and grows with each success. No new call starts after a failure, so a quota that rejects every pod
+ * costs one request instead of `count`. Returns the number of successes and the first error.
  */
 export async function slowStart(
   count: number,

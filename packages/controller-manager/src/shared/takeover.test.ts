@@ -32,7 +32,10 @@ const start = (prepare: (client: FakeKubeClient) => void) =>
     },
   });
 
-/** A pre-existing workload: every revision has the same template, and one pod runs the revision with the hash `aaa`. */
+/**
+ * A pre-existing workload: every revision has the same template, and one pod runs the revision with the hash
+ * `aaa`.
+ */
 interface Stored {
   readonly revisions: readonly { hash: string; labels: readonly string[]; isOrphan?: boolean }[];
   readonly isPodOrphan?: boolean;

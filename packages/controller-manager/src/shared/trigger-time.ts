@@ -11,7 +11,10 @@ interface Known {
   readonly pods: ReadonlyMap<string, string>;
 }
 
-/** Tracks the time of the last change that affects each Service's endpoints: a change in pod readiness, or the creation of the Service. */
+/**
+ * Tracks the time of the last change that affects each Service's endpoints: a change in pod readiness, or the
+ * creation of the Service.
+ */
 export class TriggerTimes {
   readonly #known = new Map<ObjectKey, Known>();
 

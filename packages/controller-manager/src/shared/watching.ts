@@ -7,8 +7,8 @@ export type Enqueue = (key: ObjectKey, afterMs?: number) => void;
 type CachedObject = Cached<KubeObject>;
 
 /**
- * Calls `fn` for each object that is added, updated or deleted. For an update, `fn` is called twice: with the old object and then with the
- * new one.
+ * Calls `fn` for each object that is added, updated or deleted. For an update, `fn` is called twice: with the
+ * old object and then with the new one.
  */
 export function onAny<T extends KubeObject>(informer: Informer<T>, fn: (object: Cached<T>) => void): void {
   informer.addHandler({
@@ -32,10 +32,11 @@ export function enqueueSelf<T extends KubeObject>(informer: Informer<T>, enqueue
 }
 
 /**
- * When an object changes, queues its owner of type `ownerType`. If the owner has changed, also queues the previous one. If the object has
- * no controller, queues every owner that could adopt it.
+ * When an object changes, queues its owner of type `ownerType`. If the owner has changed, also queues the
+ * previous one. If the object has no controller, queues every owner that could adopt it.
  *
- * Owners are matched by uid, so a recreated owner is not queued for objects of the deleted owner with the same name.
+ * Owners are matched by uid, so a recreated owner is not queued for objects of the deleted owner with the
+ * same name.
  */
 export function onOwned<T extends KubeObject, O extends KubeObject>(
   informer: Informer<T>,
@@ -72,7 +73,7 @@ export function onOwned<T extends KubeObject, O extends KubeObject>(
 }
 
 /**
- * The result of a reconcile that has created an object. If the object is deleted again while the watch is broken,
- * no event ever reports it, so the key is checked again later.
+ * The result of a reconcile that has created an object. If the object is deleted again while the watch is
+ * broken, no event ever reports it, so the key is checked again later.
  */
 export const UNTIL_CACHED = { requeueAfterMs: 10_000 } as const;

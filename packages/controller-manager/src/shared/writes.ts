@@ -2,20 +2,26 @@ import { hasCause, ignoring, type KubeObject, type NewMeta, type ResourceType } 
 import type { DeleteOptions, KubeClient } from '@kubelab/client';
 import { refOf, type Cached } from './objects.ts';
 
-/** Runs the request, and returns undefined if it fails with NotFound. A missing object is often the desired result. */
+/**
+ * Runs the request, and returns undefined if it fails with NotFound. A missing object is often the desired
+ * result.
+ */
 export async function ifThere<T>(request: () => Promise<T>): Promise<T | undefined> {
   return request().catch(ignoring('NotFound'));
 }
 
 /**
- * Runs `create`, and returns undefined if it fails with AlreadyExists. If the object's name is derived from its content, that error means
- * that an earlier reconcile created the object and the cache is stale.
+ * Runs `create`, and returns undefined if it fails with AlreadyExists. If the object's name is derived from
+ * its content, that error means that an earlier reconcile created the object and the cache is stale.
  */
 export async function ifFree<T>(create: () => Promise<T>): Promise<T | undefined> {
   return create().catch(ignoring('AlreadyExists'));
 }
 
-/** Patches an object or its status, with its uid and resourceVersion as preconditions. Throws Conflict if it has changed. */
+/**
+ * Patches an object or its status, with its uid and resourceVersion as preconditions. Throws Conflict if it
+ * has changed.
+ */
 export function patchSeen<T extends KubeObject>(
   client: KubeClient,
   type: ResourceType<T>,
@@ -31,8 +37,8 @@ export function patchSeen<T extends KubeObject>(
 }
 
 /**
- * Deletes an object with its uid and resourceVersion as preconditions. Throws Conflict if the object has changed, so that the caller can
- * decide again. Returns false if the object was already gone.
+ * Deletes an object with its uid and resourceVersion as preconditions. Throws Conflict if the object has
+ * changed, so that the caller can decide again. Returns false if the object was already gone.
  */
 export async function deleteSeen<T extends KubeObject>(
   client: KubeClient,
@@ -47,8 +53,8 @@ export async function deleteSeen<T extends KubeObject>(
 }
 
 /**
- * Reports whether the error means that the namespace is being deleted. Objects cannot be created in such a namespace, and are no longer
- * needed.
+ * Reports whether the error means that the namespace is being deleted. Objects cannot be created in such a
+ * namespace, and are no longer needed.
  */
 export function isNamespaceTerminating(error: unknown): boolean {
   return hasCause(error, 'NamespaceTerminating');

@@ -1,5 +1,6 @@
 /**
- * StatefulSet controller — runs pods with a stable identity: web-0, web-1, … each with its own host name and volumes.
+ * StatefulSet controller — runs pods with a stable identity: web-0, web-1, … each with its own host name and
+ * volumes.
  * Reads: statefulsets, pods, persistentvolumeclaims, controllerrevisions (cache).
  * Writes: pods, persistentvolumeclaims, controllerrevisions, statefulsets/status.
  * Invariants
@@ -66,8 +67,8 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
             if (metadata.name.includes(`-${set.metadata.name}-`)) enqueue(objectKey(set));
         },
       });
-      // When a pod named `<set>-<ordinal>` is deleted, queue that StatefulSet even if it did not own the pod. The pod may have had another
-      // owner, for example if the StatefulSet was recreated.
+      // When a pod named `<set>-<ordinal>` is deleted, queue that StatefulSet even if it did not own the pod.
+      // The pod may have had another owner, for example if the StatefulSet was recreated.
       pods.addHandler({
         onDelete: (pod) => {
           const key = objectKey(pod).replace(/-\d+$/, '');
@@ -116,7 +117,8 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
   ): Promise<void> {
     await ownClaims(set, members);
     for (const pod of members) {
-      // Recreate the missing claims of pending pods, because a claim can be deleted while its pod is still unscheduled.
+      // Recreate the missing claims of pending pods, because a claim can be deleted while its pod is still
+      // unscheduled.
       const ordinal = pod.status?.phase === 'Pending' ? ordinalOf(set, pod) : undefined;
       if (ordinal !== undefined && pod.metadata.deletionTimestamp === undefined)
         await createClaims(set, ordinal);
@@ -128,8 +130,8 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
   }
 
   /**
-   * Updates the `ownerReferences` of the pods' PersistentVolumeClaims. Must run before a pod is deleted, because these references determine
-   * whether the pod's claims are deleted with it.
+   * Updates the `ownerReferences` of the pods' PersistentVolumeClaims. Must run before a pod is deleted,
+   * because these references determine whether the pod's claims are deleted with it.
    */
   async function ownClaims(set: CachedStatefulSet, members: readonly CachedPod[]): Promise<void> {
     const { start, end } = ordinals(set);
@@ -189,7 +191,8 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
     const what = `create Pod ${name} in StatefulSet ${set.metadata.name}`;
     try {
       const leaving = await createClaims(set, ordinal);
-      if (leaving !== undefined) throw new Error(`pvc ${leaving} is being deleted`); // The reconcile is retried later.
+      // The reconcile is retried later.
+      if (leaving !== undefined) throw new Error(`pvc ${leaving} is being deleted`);
       const pod = statefulPod(set, ordinal, templateOf(revision), revision.metadata.name);
       const created = await ifFree(() => client.create(Pod, pod)); // SS-1
       if (created !== undefined) events.event(set, 'Normal', 'SuccessfulCreate', `${what} successful`);

@@ -11,7 +11,10 @@ const pod = (ordinal: number, revision: string, isReady: boolean) => ({
   status: { phase: 'Running', conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False' }] },
 });
 
-/** `n` is a pod of the new revision and `o` a pod of the old one. A capital letter means that the pod is unhealthy. */
+/**
+ * `n` is a pod of the new revision and `o` a pod of the old one. A capital letter means that the pod is
+ * unhealthy.
+ */
 const cases: readonly {
   readonly pods: string;
   readonly want: readonly string[];

@@ -29,9 +29,10 @@ interface Member {
 }
 
 /**
- * Plans one pass (upstream's `updateStatefulSet`): creates missing pods in ascending order, removes surplus ones in descending
- * order, and then updates from the highest ordinal down. SS-2: `OrderedReady` handles one pod at a time, and only when all lower
- * ordinals are available. `Parallel` waits for other pods only during updates.
+ * Plans one pass (upstream's `updateStatefulSet`): creates missing pods in ascending order, removes surplus
+ * ones in descending order, and then updates from the highest ordinal down. SS-2: `OrderedReady` handles one
+ * pod at a time, and only when all lower ordinals are available. `Parallel` waits for other pods only during
+ * updates.
  */
 export function planStatefulSet(
   set: CachedStatefulSet,
@@ -60,8 +61,8 @@ export function planStatefulSet(
       if (inOrder) return assertOneAtATime(plan);
       continue;
     }
-    // An unhealthy surplus pod blocks the scale-down, unless it has the lowest ordinal of all unhealthy surplus pods. That pod may be
-    // deleted.
+    // An unhealthy surplus pod blocks the scale-down, unless it has the lowest ordinal of all unhealthy
+    // surplus pods. That pod may be deleted.
     if (inOrder && !isHealthy(pod) && pod !== lowestUnhealthy) return assertOneAtATime(plan);
     plan.remove.push(pod);
     if (inOrder) return assertOneAtATime(plan);
@@ -76,8 +77,8 @@ function assertOneAtATime(plan: StatefulPlan): StatefulPlan {
 }
 
 /**
- * Splits the pods into `members` (each of the set's ordinals, with its pod if it exists) and `surplus` (the other pods, highest ordinal
- * first).
+ * Splits the pods into `members` (each of the set's ordinals, with its pod if it exists) and `surplus` (the
+ * other pods, highest ordinal first).
  */
 function split(
   set: CachedStatefulSet,
@@ -113,8 +114,8 @@ function revisionFor(set: CachedStatefulSet, ordinal: number, revisions: Revisio
 }
 
 /**
- * SS-3: a rolling update proceeds from the highest ordinal down, and never skips an unhealthy pod. It updates one pod at a time, unless
- * `maxUnavailable` allows more.
+ * SS-3: a rolling update proceeds from the highest ordinal down, and never skips an unhealthy pod. It updates
+ * one pod at a time, unless `maxUnavailable` allows more.
  */
 function nextToUpdate(
   set: CachedStatefulSet,
@@ -170,7 +171,8 @@ export function statefulStatus(
   const alive = present.filter((pod) => !isTerminating(pod));
   const updated = alive.filter((pod) => revisionOfPod(pod) === revisions.update).length;
   const wanted = set.spec.replicas ?? 1;
-  // A rollout is complete when every pod has the new revision and is ready. The new revision then becomes the current one.
+  // A rollout is complete when every pod has the new revision and is ready. The new revision then becomes the
+  // current one.
   const isOver =
     set.spec.updateStrategy?.type !== 'OnDelete' &&
     updated === wanted &&

@@ -84,10 +84,12 @@ export function claimsFor(set: CachedStatefulSet, ordinal: number): NewObject<Pe
 type CachedClaim = Cached<PersistentVolumeClaim>;
 
 /**
- * Computes a claim's `ownerReferences` from `persistentVolumeClaimRetentionPolicy`. Returns undefined if nothing changes.
+ * Computes a claim's `ownerReferences` from `persistentVolumeClaimRetentionPolicy`. Returns undefined if
+ * nothing changes.
  *
- * The policy may require deleting the claim with its StatefulSet, or with its pod on scale-down. That StatefulSet or pod then becomes the
- * owner, so that the garbage collector deletes the claim. Other owners are retained. No owner is added if the claim has another controller.
+ * The policy may require deleting the claim with its StatefulSet, or with its pod on scale-down. That
+ * StatefulSet or pod then becomes the owner, so that the garbage collector deletes the claim. Other owners
+ * are retained. No owner is added if the claim has another controller.
  */
 export function claimOwners(
   set: CachedStatefulSet,

@@ -1,7 +1,8 @@
 /**
- * Storage class installer — creates the classes `standard` and `shared` in a new cluster. This is done once, so that they are not restored
- * after a user has deleted them.
- * Reads: namespaces (cache). Writes: storageclasses, an annotation on kube-system that records the installation.
+ * Storage class installer — creates the classes `standard` and `shared` in a new cluster. This is done once,
+ * so that they are not restored after a user has deleted them.
+ * Reads: namespaces (cache).
+ * Writes: storageclasses, an annotation on kube-system that records the installation.
  * Invariants
  *   SC-1  the classes are created only once in each cluster
  */

@@ -1,6 +1,6 @@
 /**
- * Storage version migrator — rewrites each object of a resource, so that etcd stores it in the current version and with the current
- * encryption key.
+ * Storage version migrator — rewrites each object of a resource, so that etcd stores it in the current
+ * version and with the current encryption key.
  * Reads: storageversionmigrations, discovery, the resource (live).
  * Writes: no-op patches, storageversionmigrations/status.
  * Invariants
@@ -14,7 +14,10 @@ import { patchSeen } from '../shared/writes.ts';
 
 const LOOK_EVERY_MS = 5_000;
 
-/** Polls for migrations instead of watching them: their API is off by default, and a failing watch would block all controllers. */
+/**
+ * Polls for migrations instead of watching them: their API is off by default, and a failing watch would block
+ * all controllers.
+ */
 export function storageVersionMigrator({ client, clock }: ControllerDeps): ControllerSpec {
   return {
     name: 'storage-version-migrator',
@@ -26,8 +29,8 @@ export function storageVersionMigrator({ client, clock }: ControllerDeps): Contr
         const { group, resource } = migration.spec.resource;
         const { resources, failures } = await discover(client);
         const type = resources.find((each) => each.group === group && each.resource === resource);
-        // If the resource was not found and discovery failed for a version of its group, retry the migration later. That version may be the
-        // one that serves the resource.
+        // If the resource was not found and discovery failed for a version of its group, retry the migration
+        // later. That version may be the one that serves the resource.
         if (
           type === undefined &&
           failures.some(({ groupVersion }) => parseGroupVersion(groupVersion).group === group)
@@ -80,8 +83,8 @@ function isOver({ status }: StorageVersionMigration): boolean {
 async function writeAll(client: KubeClient, type: ServedType): Promise<number> {
   let count = 0;
   for await (const object of objectsOf(client, type)) {
-    // An empty patch makes the API server rewrite the object. Conflict and NotFound are ignored, because another client has then rewritten
-    // or deleted the object since the list (SVM-1).
+    // An empty patch makes the API server rewrite the object. Conflict and NotFound are ignored, because
+    // another client has then rewritten or deleted the object since the list (SVM-1).
     await patchSeen(client, type, object, {}).catch((error: unknown) => {
       if (isNotServed(error) || !isStatus(error, 'NotFound', 'Conflict')) throw error;
     });

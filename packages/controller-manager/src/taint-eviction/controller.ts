@@ -108,7 +108,8 @@ export function taintEvictionController({
    * Starts the pod's countdown if it has none, and returns when it ends, on the monotonic clock.
    *
    * Unlike upstream, a running countdown takes the new length `ms` when the node becomes or stops being
-   * unreachable, because a lab's pods tolerate the taint `not-ready` much longer than `unreachable` (ADR 0003).
+   * unreachable, because a lab's pods tolerate the taint `not-ready` much longer than `unreachable` (ADR
+   * 0003).
    */
   function trackDeadline(pod: CachedPod, taints: readonly Cached<Taint>[], ms: number): number {
     const { uid } = pod.metadata;

@@ -11,8 +11,8 @@ type CachedTaint = Cached<Taint>;
 type CachedToleration = Cached<Toleration>;
 
 /**
- * How long a pod may stay on its node: `now` (evict it immediately), `forever`, or a duration in ms from when the pod was first seen with
- * these taints.
+ * How long a pod may stay on its node: `now` (evict it immediately), `forever`, or a duration in ms from when
+ * the pod was first seen with these taints.
  */
 export type Stay = 'now' | 'forever' | { readonly ms: number };
 

@@ -41,7 +41,10 @@ export class DiscoverableClient extends FakeKubeClient {
   readonly served = [...SERVED];
   readonly #unserved = new Set<string>();
 
-  /** Stops serving a resource in the version `old`, and serves it in the versions `others` instead. Stored objects are retained. */
+  /**
+   * Stops serving a resource in the version `old`, and serves it in the versions `others` instead. Stored
+   * objects are retained.
+   */
   replaceServed(old: ResourceType, ...others: ResourceType[]): void {
     this.served.splice(this.served.indexOf(old), 1, ...others);
     this.#unserved.add(`${old.apiVersion}/${old.resource}`);
@@ -148,7 +151,8 @@ export async function startHarness(
   for (let more = 1; more < (options.leaders ?? 1); more++) await startProcess();
 
   const quiet = async (): Promise<void> => {
-    // The work queues are driven by promises and `setImmediate`. The controllers count as idle after several rounds without a request.
+    // The work queues are driven by promises and `setImmediate`. The controllers count as idle after several
+    // rounds without a request.
     for (let still = 0; still < QUIET_ROUNDS;) {
       const before = client.actions.length;
       await clock.advance(0);

@@ -1,4 +1,7 @@
-/** Runs the controller manager as kubeadm does, with service account credentials, and exercises the writes that need permissions. */
+/**
+ * Runs the controller manager as kubeadm does, with service account credentials, and exercises the writes
+ * that need permissions.
+ */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';

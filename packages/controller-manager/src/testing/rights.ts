@@ -31,8 +31,8 @@ function resourceOf({ resource, subresource }: FakeAction): string {
 }
 
 function isAllowed(controller: string, action: FakeAction): boolean {
-  // Allow this request even though the controller's own account may not make it. In production it is sent with the controller manager's
-  // client, but the test harness has no separate client for that.
+  // Allow this request even though the controller's own account may not make it. In production it is sent
+  // with the controller manager's client, but the test harness has no separate client for that.
   if (controller === 'node-lifecycle-controller' && action.verb === 'list' && action.resource === 'leases')
     return true;
   const subject = accountOf(controller) ?? 'system:kube-controller-manager';

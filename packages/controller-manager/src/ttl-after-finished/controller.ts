@@ -28,7 +28,8 @@ export function ttlAfterFinishedController({ client, informers, clock }: Control
       const leftMs = job === undefined ? undefined : msLeft(job, clock.now());
       if (job === undefined || leftMs === undefined) return done;
       if (leftMs > 0) return { requeueAfterMs: leftMs };
-      // The TTL may have been extended since the Job was cached, so read the Job from the API server and delete only that version.
+      // The TTL may have been extended since the Job was cached, so read the Job from the API server and
+      // delete only that version.
       const live = await ifThere(() => client.get(Job, refOf(job)));
       if (live === undefined || live.metadata.uid !== job.metadata.uid || msLeft(live, clock.now()) !== 0)
         return done;
@@ -39,7 +40,10 @@ export function ttlAfterFinishedController({ client, informers, clock }: Control
 }
 // #endregion
 
-/** Returns the time until the Job's TTL expires, or undefined if the Job has no TTL, has not finished, or is already being deleted. */
+/**
+ * Returns the time until the Job's TTL expires, or undefined if the Job has no TTL, has not finished, or is
+ * already being deleted.
+ */
 function msLeft(job: Cached<Job>, nowMs: number): number | undefined {
   const ttl = job.spec.ttlSecondsAfterFinished;
   const ended = endCondition(job);

@@ -1,6 +1,7 @@
 /**
- * Volume expansion controller — enlarges the volumes of claims that request more than they have. A volume backed by a folder has no size
- * limit, so only its recorded capacity changes. For other drivers, the controller waits for the driver's own resizer.
+ * Volume expansion controller — enlarges the volumes of claims that request more than they have. A volume
+ * backed by a folder has no size limit, so only its recorded capacity changes. For other drivers, the
+ * controller waits for the driver's own resizer.
  * Reads: persistentvolumeclaims, persistentvolumes, storageclasses (cache). Writes: persistentvolumes.
  * Invariants
  *   EXPAND-1  the capacity of a volume is never reduced

@@ -1,8 +1,10 @@
 /**
- * Protects volumes and claims that are in use. A deleted claim is kept until no pod uses it. A deleted volume is kept until no claim is
- * bound to it. The API server adds the finalizers during admission, and this controller removes them.
+ * Protects volumes and claims that are in use. A deleted claim is kept until no pod uses it. A deleted volume
+ * is kept until no claim is bound to it. The API server adds the finalizers during admission, and this
+ * controller removes them.
  *
- * Reads: persistentvolumeclaims, persistentvolumes, pods (cache; pods are listed from the API server before a claim is released).
+ * Reads: persistentvolumeclaims, persistentvolumes, pods (cache; pods are listed from the API server before a
+ * claim is released).
  *
  * Writes: finalizers of persistentvolumeclaims, persistentvolumes, volumeattributesclasses.
  */
@@ -28,7 +30,9 @@ const CLAIM_FINALIZER = 'kubernetes.io/pvc-protection';
 const VOLUME_FINALIZER = 'kubernetes.io/pv-protection';
 const CLASS_FINALIZER = 'kubernetes.io/vac-protection';
 
-/** The queue's keys are namespaces, so that one live list of pods serves all of a namespace's deleted claims. */
+/**
+ * The queue's keys are namespaces, so that one live list of pods serves all of a namespace's deleted claims.
+ */
 export function claimProtectionController({ client, informers }: ControllerDeps): ControllerSpec {
   const claims = informers.of(PersistentVolumeClaim);
   const pods = informers.of(Pod);
@@ -88,8 +92,8 @@ export function volumeProtectionController({ client, informers }: ControllerDeps
 }
 
 /**
- * Blocks the deletion of a VolumeAttributesClass that a claim or volume uses or is switching to. Unlike the protection controllers for
- * claims and volumes, this one adds its finalizer itself.
+ * Blocks the deletion of a VolumeAttributesClass that a claim or volume uses or is switching to. Unlike the
+ * protection controllers for claims and volumes, this one adds its finalizer itself.
  */
 export function attributesClassProtectionController({ client, informers }: ControllerDeps): ControllerSpec {
   const classes = informers.of(VolumeAttributesClass);
@@ -135,10 +139,11 @@ export function attributesClassProtectionController({ client, informers }: Contr
 }
 
 /**
- * Reports whether the pod uses the claim. A terminated pod still counts, because its node may have the volume mounted.
+ * Reports whether the pod uses the claim. A terminated pod still counts, because its node may have the volume
+ * mounted.
  *
- * The exception is the claim of an ephemeral volume, once the kubelet has shut the pod down. That claim counts as unused, because the pod's
- * deletion may be waiting for the claim to be deleted.
+ * The exception is the claim of an ephemeral volume, once the kubelet has shut the pod down. That claim
+ * counts as unused, because the pod's deletion may be waiting for the claim to be deleted.
  */
 function isUser(pod: Cached<Pod>, claim: string): boolean {
   const { spec, metadata } = pod;

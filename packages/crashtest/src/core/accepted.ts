@@ -4,21 +4,24 @@ import { type Finding, keyOfSymptom, leading, OUTPUT, summaryOf } from './findin
 import type { Symptom } from './symptom.ts';
 
 /**
- * Returns a symptom's id for the `--accepted` file. The id omits the injected fault, because several faults can expose the same bug, and
- * the time budget and the shard determine which of those faults runs first.
+ * Returns a symptom's id for the `--accepted` file. The id omits the injected fault, because several faults
+ * can expose the same bug, and the time budget and the shard determine which of those faults runs first.
  */
 export function idOfSymptom(symptom: Symptom): string {
   const [message = '', output = ''] = symptom.message.split(OUTPUT);
   const isNamed = symptom.object !== undefined || symptom.field !== undefined;
-  // Include the program's output only if it is a panic message, because that tells different crashes apart. Other output varies between
-  // runs.
+  // Include the program's output only if it is a panic message, because that tells different crashes apart.
+  // Other output varies between runs.
   const panic = /^(panic|fatal error|\w*Error):/.test(output) ? output.replace(/\w*\d\w*/g, '0') : '';
   return normalized(isNamed ? keyOfSymptom(symptom) : `${symptom.type} ${message} ${panic}`);
 }
 
 const normalized = (line: string) => line.trim().replace(/\s+/g, ' ');
 
-/** Returns the lines to add to the `--accepted` file for a finding. They cover the symptoms of all trials in the finding. */
+/**
+ * Returns the lines to add to the `--accepted` file for a finding. They cover the symptoms of all trials in
+ * the finding.
+ */
 export function idsOf({ symptoms, also }: Pick<Finding, 'symptoms' | 'also'>): string[] {
   return [...new Set([symptoms, ...also.map((other) => other.symptoms)].flatMap(leading).map(idOfSymptom))];
 }
@@ -29,8 +32,8 @@ export function acceptText(finding: Finding): string {
 
 export class Accepted {
   /**
-   * The accepted symptom ids from the file. Object names and numbers are masked, so that an id also matches the same symptom on another
-   * object of the workload.
+   * The accepted symptom ids from the file. Object names and numbers are masked, so that an id also matches
+   * the same symptom on another object of the workload.
    */
   readonly #ids: ReadonlySet<string>;
   readonly #generalize: (id: string) => string;
@@ -41,8 +44,8 @@ export class Accepted {
   }
 
   /**
-   * Filters out accepted symptoms, so that a known bug does not hide a new one in the same trial. Returns an empty list if all primary
-   * symptoms (see `leading`) are accepted.
+   * Filters out accepted symptoms, so that a known bug does not hide a new one in the same trial. Returns an
+   * empty list if all primary symptoms (see `leading`) are accepted.
    */
   without(symptoms: readonly Symptom[]): Symptom[] {
     const isNew = (symptom: Symptom) => !this.#ids.has(this.#generalize(idOfSymptom(symptom)));

@@ -1,4 +1,7 @@
-/** Recognizes differences that are not the fault's doing: those that came before it, and those from a race in the workload. */
+/**
+ * Recognizes differences that are not the fault's doing: those that came before it, and those from a race in
+ * the workload.
+ */
 import { type Baseline, compare } from './checks.ts';
 import { canHeal, keyOfSymptom } from './findings.ts';
 import { isWorkloadStep, Outcome } from './outcome.ts';
@@ -7,8 +10,8 @@ import type { Symptom } from './symptom.ts';
 import { changeText } from './words.ts';
 
 /**
- * FIND-2: removes the differences that were written before the fault began. `at` is the change that triggered the fault, or undefined if
- * the cluster had already settled.
+ * FIND-2: removes the differences that were written before the fault began. `at` is the change that triggered
+ * the fault, or undefined if the cluster had already settled.
  */
 export function sinceFault(baseline: Baseline, run: Run, at: Moment | undefined): Symptom[] {
   const symptoms = compare(baseline, run);
@@ -16,7 +19,8 @@ export function sinceFault(baseline: Baseline, run: Run, at: Moment | undefined)
   if (symptoms.length === 0 || faultMs === Infinity) return symptoms;
   const keyOf = (symptom: Symptom) => `${keyOfSymptom(symptom)} ${symptom.actual}`;
   const earlier = new Set(compare(baseline, partBefore(run, faultMs)).map(keyOf));
-  // A state may also be wrong because the fault prevented the next write, so it still counts unless it was already final.
+  // A state may also be wrong because the fault prevented the next write, so it still counts unless it was
+  // already final.
   const wasFinal = (symptom: Symptom) =>
     at === undefined ||
     !canHeal(symptom) ||
@@ -34,7 +38,10 @@ function partBefore(run: Run, endMs: number): Run {
   return { ...run, changes, events: run.events?.filter(isEarlier) ?? [], final: [...objects.values()] };
 }
 
-/** Reports whether the baseline run finished writing the symptom's field before `at`, without passing through the trial's value. */
+/**
+ * Reports whether the baseline run finished writing the symptom's field before `at`, without passing through
+ * the trial's value.
+ */
 function isFinalAt(usual: Outcome, at: Moment, { type, object = '', field = '', actual }: Symptom): boolean {
   const index = usual.steps.findIndex(({ moment }) => keyOfMoment(moment) === keyOfMoment(at));
   if (type !== 'field' || actual === undefined || index < 0) return false;
@@ -47,8 +54,9 @@ function isFinalAt(usual: Outcome, at: Moment, { type, object = '', field = '', 
 }
 
 /**
- * Describes a race in the workload, if there was one. That is the case if the workload updated an object, and then changed another kind
- * while the fault still hid the update. Kubernetes does not order changes across kinds, so the operator may act on the old version.
+ * Describes a race in the workload, if there was one. That is the case if the workload updated an object, and
+ * then changed another kind while the fault still hid the update. Kubernetes does not order changes across
+ * kinds, so the operator may act on the old version.
  */
 export function workloadRace(
   baseline: Baseline,

@@ -29,8 +29,8 @@ export function learnBaseline(runs: readonly Run[], ignores: Ignores): Baseline 
 }
 
 /**
- * Checks that all baseline (fault-free) runs ended with the same objects, although field values may differ. Returns a message for each id
- * whose object count differs between the runs.
+ * Checks that all baseline (fault-free) runs ended with the same objects, although field values may differ.
+ * Returns a message for each id whose object count differs between the runs.
  */
 export function disagreements({ outcomes }: Baseline): string[] {
   return comparedIds(outcomes).flatMap((id) => {
@@ -40,8 +40,8 @@ export function disagreements({ outcomes }: Baseline): string[] {
 }
 
 /**
- * Compares a run with the baseline runs by final state, repeated actions and condition history. Returns the differences, most
- * significant first.
+ * Compares a run with the baseline runs by final state, repeated actions and condition history. Returns the
+ * differences, most significant first.
  */
 export function compare(baseline: Baseline, run: Run): Symptom[] {
   const { outcomes } = baseline;
@@ -62,8 +62,9 @@ export function compare(baseline: Baseline, run: Run): Symptom[] {
 }
 
 /**
- * Compares a run whose workload did not complete with the baseline (fault-free) runs. The final state of such a run is not meaningful. The
- * comparison therefore stops at the first workload step that the run did not perform.
+ * Compares a run whose workload did not complete with the baseline (fault-free) runs. The final state of such
+ * a run is not meaningful. The comparison therefore stops at the first workload step that the run did not
+ * perform.
  */
 export function compareUnfinished(baseline: Baseline, run: Run): Symptom[] {
   const { outcomes } = baseline;
@@ -87,8 +88,9 @@ export function compareUnfinished(baseline: Baseline, run: Run): Symptom[] {
 }
 
 /**
- * Reports whether the trial wrote every value that this update from the baseline run wrote, possibly in different updates. If so, the
- * update does not count as missing, because timing affects how an operator groups changes into updates.
+ * Reports whether the trial wrote every value that this update from the baseline run wrote, possibly in
+ * different updates. If so, the update does not count as missing, because timing affects how an operator
+ * groups changes into updates.
  */
 function isMadeUpFor({ moment, change }: Step, trial: Outcome, ignores: Ignores): boolean {
   if (moment.action !== 'update') return false;
@@ -114,8 +116,8 @@ function stuck(object: string): Symptom {
 }
 
 /**
- * Returns the ids of the objects to compare. Objects that built-in controllers derive from other objects depend on timing, so they are
- * included only if the operator writes to them.
+ * Returns the ids of the objects to compare. Objects that built-in controllers derive from other objects
+ * depend on timing, so they are included only if the operator writes to them.
  */
 function comparedIds(outcomes: readonly Outcome[]): string[] {
   const steps = outcomes.flatMap((outcome) => outcome.steps);
@@ -155,8 +157,8 @@ function terminating(outcomes: readonly Outcome[], trial: Outcome, id: string): 
 }
 
 /**
- * Compares an object's fields with the baseline runs. If a field's value varies between those runs, only its presence is checked. If its
- * presence varies too, the field is ignored.
+ * Compares an object's fields with the baseline runs. If a field's value varies between those runs, only its
+ * presence is checked. If its presence varies too, the field is ignored.
  */
 function fieldDifferences(outcomes: readonly Outcome[], trial: Outcome, object: string): Symptom[] {
   const [usual, fields] = [outcomes.map((outcome) => outcome.fields(object)), trial.fields(object)];
@@ -165,8 +167,9 @@ function fieldDifferences(outcomes: readonly Outcome[], trial: Outcome, object: 
     const values = new Set(usual.map((each) => each.get(field)));
     const value = fields.get(field);
     if (values.has(value) || (values.size > 1 && value !== undefined)) return [];
-    // Ignore a condition that is also missing in a baseline run, or that is missing now and was not True in any baseline run. Many
-    // operators add a condition only when it first becomes true, so its presence depends on past events.
+    // Ignore a condition that is also missing in a baseline run, or that is missing now and was not True in
+    // any baseline run. Many operators add a condition only when it first becomes true, so its presence
+    // depends on past events.
     if (CONDITION.test(field) && (values.has(undefined) || (value === undefined && !values.has('"True"'))))
       return [];
     const isSecret = object.startsWith('Secret ') && !/^(type|metadata\.(?!annotations))/.test(field);

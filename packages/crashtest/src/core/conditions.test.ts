@@ -3,7 +3,10 @@ import { test } from 'node:test';
 import { baselineOf, RunBuilder, type Story } from '../testing/runs.ts';
 import { compare } from './checks.ts';
 
-/** Builds a run from steps. A string sets the status of the Ready condition, and a number sets the object's generation. */
+/**
+ * Builds a run from steps. A string sets the status of the Ready condition, and a number sets the object's
+ * generation.
+ */
 function ready(...steps: (string | number)[]): Story {
   return (run) => {
     run.put('other', 'Database/db', { metadata: { generation: 1 } });

@@ -1,4 +1,6 @@
-/** Finds condition transitions that occur in no baseline run, even if the condition's final status is correct. */
+/**
+ * Finds condition transitions that occur in no baseline run, even if the condition's final status is correct.
+ */
 import type { KubeObject } from '@kubelab/api';
 import type { Ignores } from './fields.ts';
 import type { Outcome, Step } from './outcome.ts';
@@ -32,8 +34,8 @@ export function conditionSymptoms(
     };
 
     const usualFlaps = Math.max(...usual.map((each) => each.flatMap((history) => flapsOf(history)).length));
-    // Ignore flapping that follows a failed write. It is normal for an operator to report the failure in a condition until the retry
-    // succeeds.
+    // Ignore flapping that follows a failed write. It is normal for an operator to report the failure in a
+    // condition until the retry succeeds.
     const unexcused = histories.flatMap((history) =>
       flapsOf(history).flatMap((flap) =>
         flap[1]?.step.write?.followsError === false ? [{ history, flap }] : [],
@@ -48,7 +50,8 @@ export function conditionSymptoms(
       const uid = last?.step.change.object.metadata.uid;
       const final = trial.objects.get(object)?.find(({ metadata }) => metadata.uid === uid);
       if (last?.status !== 'True' || last.step.write === undefined || final === undefined) return false;
-      // Some operators use their conditions as a log, in which a later entry supersedes the report of a failed write.
+      // Some operators use their conditions as a log, in which a later entry supersedes the report of a
+      // failed write.
       return !last.step.write.followsError || [...statusesOf(final).keys()].at(-1) === type;
     });
     return isUsual || stuck === undefined ? [] : symptom(stuck, 'is True, but undisturbed runs never set it');
@@ -66,7 +69,10 @@ function statusesOf(object: KubeObject): Map<string, string> {
   );
 }
 
-/** Returns the transitions of one condition type. An object that was deleted and recreated has a separate history for each uid. */
+/**
+ * Returns the transitions of one condition type. An object that was deleted and recreated has a separate
+ * history for each uid.
+ */
 function historiesOf(steps: readonly Step[], type: string): Transition[][] {
   return [...Map.groupBy(steps, ({ change }) => change.object.metadata.uid).values()].map((own) => {
     const all = own.map((step) => ({ status: statusesOf(step.change.object).get(type) ?? ABSENT, step }));
@@ -75,8 +81,8 @@ function historiesOf(steps: readonly Step[], type: string): Transition[][] {
 }
 
 /**
- * Finds flapping: a condition changes its status and changes back while the spec stays the same. Transitions after a spec change are
- * ignored, because a fast run may skip them.
+ * Finds flapping: a condition changes its status and changes back while the spec stays the same. Transitions
+ * after a spec change are ignored, because a fast run may skip them.
  */
 function flapsOf(history: readonly Transition[]): Transition[][] {
   const generationOf = ({ step }: Transition) => step.change.object.metadata.generation;

@@ -9,7 +9,10 @@ import { signsOfFailure } from './health.ts';
 import { diffText, findingText } from './report.ts';
 import type { Request, Run } from './run.ts';
 
-/** Builds a run with one request for each of its writes. `others` are additional requests that changed nothing. */
+/**
+ * Builds a run with one request for each of its writes. `others` are additional requests that changed
+ * nothing.
+ */
 function runOf(story: Story, others: Partial<Request>[] = [], seed = 'zzzzz'): Run {
   const run = story(new RunBuilder(seed)).build();
   const own = run.writes.map(({ change }) => {

@@ -1,4 +1,7 @@
-/** Formats a failing run and a baseline run side by side: their objects, and the operator's requests around the time of the fault. */
+/**
+ * Formats a failing run and a baseline run side by side: their objects, and the operator's requests around
+ * the time of the fault.
+ */
 import { yamlLibrary } from '@kubelab/api/server';
 import type { Cleaner } from '@kubelab/inspect/recording';
 import type { Baseline } from './checks.ts';
@@ -78,8 +81,8 @@ interface RequestLine {
 }
 
 /**
- * Formats the operator's requests. Consecutive list requests (as at startup) are merged into one line. A request that is repeated before
- * any other request has changed something is shown once, with a count.
+ * Formats the operator's requests. Consecutive list requests (as at startup) are merged into one line. A
+ * request that is repeated before any other request has changed something is shown once, with a count.
  */
 function requestLines(outcome: Outcome): RequestLine[] {
   const { requests = [], faultMs = Infinity } = outcome.run;
@@ -127,7 +130,9 @@ function alignedRequests(left: readonly RequestLine[], right: readonly RequestLi
   ).map(([usual, own]) => [usual && shown(lefts.next()), own && shown(rights.next())]);
 }
 
-/** Describes a request, for example "update status.phase of Database db" or "create Secret db-tls again: 409". */
+/**
+ * Describes a request, for example "update status.phase of Database db" or "create Secret db-tls again: 409".
+ */
 export function requestText({ steps, run }: Outcome, request: Request): string {
   const { resource, namespace = 'default', name, subresource, code, change } = request;
   const verb = VERBS[request.verb] ?? request.verb.toLowerCase();

@@ -8,7 +8,10 @@ export type Fields = ReadonlyMap<string, string>;
 /** Reports whether `--ignore` masks this field. An empty path means the whole object. */
 export type Ignores = (kind: string, path: string) => boolean;
 
-/** Fields that depend on an object's history or on the cluster's allocations, and not on what the operator decides. */
+/**
+ * Fields that depend on an object's history or on the cluster's allocations, and not on what the operator
+ * decides.
+ */
 const MASKED = new RegExp(
   [
     /^metadata\.(uid|resourceVersion|generation|managedFields|selfLink|generateName|deletionGracePeriodSeconds)\b/,
@@ -25,7 +28,10 @@ const MASKED = new RegExp(
 const ELAPSED = /^status\..*(Seconds|Millis(econds)?|[dD]uration|[eE]lapsed|[uU]ptime)$/;
 const TIME = /\d{4}-\d\d-\d\d[T ]\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:?\d\d)?/g;
 
-/** Merges the fields of the objects that share an id. `rename` replaces generated names and UIDs in keys and values. */
+/**
+ * Merges the fields of the objects that share an id. `rename` replaces generated names and UIDs in keys and
+ * values.
+ */
 export function fieldsOf(
   objects: readonly KubeObject[],
   ignores: Ignores,
@@ -59,8 +65,8 @@ export function fieldsOf(
 }
 
 /**
- * Returns a list item's `name` or `type`, which is used to match the item between runs. Items that have neither field are compared as an
- * unordered collection.
+ * Returns a list item's `name` or `type`, which is used to match the item between runs. Items that have
+ * neither field are compared as an unordered collection.
  */
 function labelOf(item: unknown): string {
   const { name, type } = (item ?? {}) as { name?: unknown; type?: unknown };

@@ -1,4 +1,6 @@
-/** Decides which symptoms matter most, whether they are reproducible, and which trials have the same cause. */
+/**
+ * Decides which symptoms matter most, whether they are reproducible, and which trials have the same cause.
+ */
 
 import { type Fault, faultText } from './faults/index.ts';
 import { keyOfMoment } from './run.ts';
@@ -33,8 +35,8 @@ export interface Finding {
 }
 
 /**
- * The order of symptom types in a report, lowest first. An operator exit comes first, because it explains the other symptoms. A failed
- * command comes last, because it says the least about the cause.
+ * The order of symptom types in a report, lowest first. An operator exit comes first, because it explains the
+ * other symptoms. A failed command comes last, because it says the least about the cause.
  */
 const ORDER: Record<Symptom['type'], number> = {
   'operator-exited': 0,
@@ -61,36 +63,42 @@ export function keyOfSymptom({ type, object = '', field = '' }: Symptom): string
 }
 
 /**
- * Reports whether the symptom is only a difference in the text of a status message. Such messages often describe past events rather than
- * the current state.
+ * Reports whether the symptom is only a difference in the text of a status message. Such messages often
+ * describe past events rather than the current state.
  */
 function isFreeText({ type, field = '', expected = '', actual = '' }: Symptom): boolean {
   return type === 'field' && FREE_TEXT.test(field) && `${expected}${actual}`.includes(' ');
 }
 
-/** Sorts symptoms by significance, most significant first. Returns an empty list if only status messages differ. */
+/**
+ * Sorts symptoms by significance, most significant first. Returns an empty list if only status messages
+ * differ.
+ */
 export function significant(symptoms: readonly Symptom[]): Symptom[] {
   const orderOf = (symptom: Symptom) => (isFreeText(symptom) ? Number.MAX_SAFE_INTEGER : ORDER[symptom.type]);
   return symptoms.every(isFreeText) ? [] : symptoms.toSorted((a, b) => orderOf(a) - orderOf(b));
 }
 
 /**
- * Returns the primary symptoms. The other symptoms are usually consequences of these. A symptom is primary if it concerns a whole object or
- * an invariant, or if it has the same rank in `ORDER` as the first symptom.
+ * Returns the primary symptoms. The other symptoms are usually consequences of these. A symptom is primary if
+ * it concerns a whole object or an invariant, or if it has the same rank in `ORDER` as the first symptom.
  */
 export function leading(symptoms: readonly Symptom[]): Symptom[] {
   const limit = Math.max(ORDER.invariant, ORDER[symptoms[0]?.type ?? 'missing']);
   return symptoms.filter((symptom) => ORDER[symptom.type] <= limit && !isFreeText(symptom));
 }
 
-/** Reports whether the symptom is a state that the operator can still repair, rather than an event that has already happened. */
+/**
+ * Reports whether the symptom is a state that the operator can still repair, rather than an event that has
+ * already happened.
+ */
 export function canHeal({ type }: Symptom): boolean {
   return !['operator-exited', 'recreated', 'repeated', 'invariant', 'condition'].includes(type);
 }
 
 /**
- * Reports whether the symptom counts only because it differs from the baseline (fault-free) runs. All other symptoms are failures even if
- * they also occur without a fault.
+ * Reports whether the symptom counts only because it differs from the baseline (fault-free) runs. All other
+ * symptoms are failures even if they also occur without a fault.
  */
 export function isDifference({ type }: Symptom): boolean {
   return ['missing', 'extra', 'terminating', 'recreated', 'repeated', 'field', 'condition'].includes(type);
@@ -100,8 +108,8 @@ export function isDifference({ type }: Symptom): boolean {
 export function repeated(first: readonly Symptom[], second: readonly Symptom[]): Symptom[] {
   const keys = new Set(first.map(keyOfSymptom));
   const common = second.filter((symptom) => keys.has(keyOfSymptom(symptom)));
-  // If the workload failed in both runs, keep all of `second`. A workload that was stopped early has different symptoms from one that ran
-  // until it failed.
+  // If the workload failed in both runs, keep all of `second`. A workload that was stopped early has
+  // different symptoms from one that ran until it failed.
   return common.some(({ type }) => type === 'workload-failed') ? [...second] : common;
 }
 
@@ -111,8 +119,9 @@ export function except(symptoms: readonly Symptom[], others: readonly Symptom[])
 }
 
 /**
- * Returns the first of `findings` that appears to have the same cause as the given trial. A finding matches if its main symptom is the same
- * as the trial's. It also matches if the two share any symptom and their faults were injected at the same point.
+ * Returns the first of `findings` that appears to have the same cause as the given trial. A finding matches
+ * if its main symptom is the same as the trial's. It also matches if the two share any symptom and their
+ * faults were injected at the same point.
  */
 export function sameCause<T extends Pick<Finding, 'fault' | 'symptoms'>>(
   findings: readonly T[],
@@ -129,8 +138,9 @@ export function sameCause<T extends Pick<Finding, 'fault' | 'symptoms'>>(
 }
 
 /**
- * Describes the fault that caused a finding. For a `lag` fault (delayed watch events), the text names the write that failed because of the
- * stale cache. It does not say at which event the delay began, because that event may be unrelated to the bug.
+ * Describes the fault that caused a finding. For a `lag` fault (delayed watch events), the text names the
+ * write that failed because of the stale cache. It does not say at which event the delay began, because that
+ * event may be unrelated to the bug.
  */
 export function causeOf({ fault, evidence }: Pick<Finding, 'fault' | 'evidence'>): string {
   const stale = evidence.failedWrites.find(({ resource }) => resource === fault.at.resource);
@@ -139,8 +149,8 @@ export function causeOf({ fault, evidence }: Pick<Finding, 'fault' | 'evidence'>
 }
 
 /**
- * Returns a one-line summary, such as "Killed after creating Secret db-tls. Secret db-tls-internal was never created." If that is too long,
- * returns only the symptom, and shortens the object's name if necessary.
+ * Returns a one-line summary, such as "Killed after creating Secret db-tls. Secret db-tls-internal was never
+ * created." If that is too long, returns only the symptom, and shortens the object's name if necessary.
  */
 export function summaryOf(finding: Pick<Finding, 'fault' | 'symptoms' | 'evidence'>): string {
   const [cause, [main]] = [causeOf(finding), finding.symptoms];

@@ -1,6 +1,6 @@
 /**
- * Detects an operator that fails even without injected faults. Trials prove little for such an operator, because it never runs the code
- * beyond the point where it fails.
+ * Detects an operator that fails even without injected faults. Trials prove little for such an operator,
+ * because it never runs the code beyond the point where it fails.
  */
 import { withoutColours } from '@kubelab/inspect/plain-text';
 import type { Baseline } from './checks.ts';
@@ -14,7 +14,10 @@ const ERROR_STATE =
 const ERROR_LINE = /"level":"error"|level=error|\bERROR\b|^E\d{4} /;
 const LINE_CHARACTERS_MAX = 400;
 
-/** Returns the error lines in an operator's log, grouped by their text after removing timestamps, ids and other numbers. */
+/**
+ * Returns the error lines in an operator's log, grouped by their text after removing timestamps, ids and
+ * other numbers.
+ */
 function loggedErrors(log: string): Map<string, string[]> {
   const lines = withoutColours(log)
     .split('\n')
@@ -22,7 +25,10 @@ function loggedErrors(log: string): Map<string, string[]> {
   return Map.groupBy(lines, (line) => line.replace(/[\w-]*\d[\w-]*/g, ''));
 }
 
-/** Returns the signs of failure that appear in every baseline run. `logs` contains the operator's log for each run. */
+/**
+ * Returns the signs of failure that appear in every baseline run. `logs` contains the operator's log for each
+ * run.
+ */
 export function signsOfFailure({ outcomes }: Baseline, logs: readonly string[]): string[] {
   const [first = [], ...others] = outcomes.map((outcome, index) => [
     ...errorStates(outcome),
@@ -55,8 +61,9 @@ function errorStates(outcome: Outcome): { key: string; text: string }[] {
 }
 
 /**
- * Returns the writes that fail repeatedly. A 409 is ignored, and so is a 404 for a DELETE. Many operators get these harmless errors,
- * because they create or delete an object on every reconcile without checking the response.
+ * Returns the writes that fail repeatedly. A 409 is ignored, and so is a 404 for a DELETE. Many operators get
+ * these harmless errors, because they create or delete an object on every reconcile without checking the
+ * response.
  */
 function failingWrites(outcome: Outcome): { key: string; text: string }[] {
   const writes = (outcome.run.requests ?? []).filter(({ code }) => code !== undefined);

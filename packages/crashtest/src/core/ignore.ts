@@ -5,10 +5,11 @@ import { kindNamed } from '@kubelab/inspect/why';
 import { fieldsOf, type Ignores } from './fields.ts';
 
 /**
- * Builds a matcher from `--ignore` patterns. A pattern is a kind (`ConfigMap`), a field (`status.lastSeen`), or both
- * (`Database:status.lastSeen`). A field also matches its subfields, and `*` matches any text.
+ * Builds a matcher from `--ignore` patterns. A pattern is a kind (`ConfigMap`), a field (`status.lastSeen`),
+ * or both (`Database:status.lastSeen`). A field also matches its subfields, and `*` matches any text.
  *
- * Once API discovery results are available from `resources()`, a kind can be written in any form that kubectl accepts.
+ * Once API discovery results are available from `resources()`, a kind can be written in any form that kubectl
+ * accepts.
  */
 export function ignoring(
   patterns: readonly string[],

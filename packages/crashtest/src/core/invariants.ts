@@ -27,8 +27,9 @@ export function compileInvariant(source: string): Program {
 }
 
 /**
- * Reports the first change that violates each invariant. Changes are replayed in revision order, because watches of different kinds deliver
- * events in any order. Replaying in arrival order would produce states that never existed.
+ * Reports the first change that violates each invariant. Changes are replayed in revision order, because
+ * watches of different kinds deliver events in any order. Replaying in arrival order would produce states
+ * that never existed.
  */
 export function violations(sources: readonly string[], run: Run, naming: Naming): Symptom[] {
   const pending = new Set(sources.map(compileInvariant));
@@ -61,8 +62,8 @@ export function violations(sources: readonly string[], run: Run, naming: Naming)
 }
 
 /**
- * Returns why an invariant is violated, or undefined if it holds. An evaluation error counts as a violation, because the invariant has then
- * not been shown to hold.
+ * Returns why an invariant is violated, or undefined if it holds. An evaluation error counts as a violation,
+ * because the invariant has then not been shown to hold.
  */
 function problemOf(evaluate: () => unknown): string | undefined {
   try {

@@ -39,8 +39,9 @@ export function findLoops(run: Run, ignores: Ignores, windowMs: number): Loop[] 
 }
 
 /**
- * Describes the kinds whose objects the operator writes in turn, without a pause. A client's rate limit spreads
- * a loop over many objects like this. Heartbeats can look the same, so this is only a reason for a warning.
+ * Describes the kinds whose objects the operator writes in turn, without a pause. A client's rate limit
+ * spreads a loop over many objects like this. Heartbeats can look the same, so this is only a reason for a
+ * warning.
  */
 export function possibleLoopWarning(run: Run, ignores: Ignores, windowMs: number): string | undefined {
   const kinds = busyGroups(run, ignores, windowMs, (writes, kind) => {
@@ -55,7 +56,10 @@ export function possibleLoopWarning(run: Run, ignores: Ignores, windowMs: number
   ].join('\n  ');
 }
 
-/** Splits the recent writes to each kind into named groups, and returns the groups that have writes in most slots. */
+/**
+ * Splits the recent writes to each kind into named groups, and returns the groups that have writes in most
+ * slots.
+ */
 function busyGroups(
   run: Run,
   ignores: Ignores,
@@ -108,7 +112,9 @@ function pathsOf({ change }: Request): { changed: string[]; reordered: string[] 
   return { changed, reordered };
 }
 
-/** Finds the lists that have the same items in another order, which is typical of a list built from a Go map. */
+/**
+ * Finds the lists that have the same items in another order, which is typical of a list built from a Go map.
+ */
 function reorderedLists(before: unknown, after: unknown, path: readonly string[]): string[] {
   if (!(before instanceof Object && after instanceof Object) || isDeepStrictEqual(before, after)) return [];
   if (!Array.isArray(before) || !Array.isArray(after))

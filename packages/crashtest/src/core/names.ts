@@ -1,4 +1,6 @@
-/** Assigns ids to objects and changes. The ids are the same in every run, even though generated names differ. */
+/**
+ * Assigns ids to objects and changes. The ids are the same in every run, even though generated names differ.
+ */
 import type { KubeObject } from '@kubelab/api';
 import { actionOf, type Change, changedFields, type Moment, type Run, signatureOf } from './run.ts';
 
@@ -39,8 +41,8 @@ function recurring(names: readonly string[]): Set<string> {
 }
 
 /**
- * Returns a function that replaces numbers and the given names in an object id with `*`. For example, with the names `one` and `two`, the
- * Secrets `one-tls` and `two-tls` get the same id.
+ * Returns a function that replaces numbers and the given names in an object id with `*`. For example, with
+ * the names `one` and `two`, the Secrets `one-tls` and `two-tls` get the same id.
  */
 export function generalizing(names: readonly string[]): (id: string) => string {
   const patterns = names.toSorted((a, b) => b.length - a.length).map((name) => RegExp.escape(name));
@@ -48,7 +50,10 @@ export function generalizing(names: readonly string[]): (id: string) => string {
   return (id) => id.replace(varying, '*');
 }
 
-/** Assigns object ids within one run. Objects with generated names share an id if they have the same kind and owner. */
+/**
+ * Assigns object ids within one run. Objects with generated names share an id if they have the same kind and
+ * owner.
+ */
 export class Names {
   readonly #naming: Naming;
   readonly #ids = new Map<string, string>();
@@ -62,14 +67,17 @@ export class Names {
   }
 
   /**
-   * Returns an object's id: `Secret db-tls`, `Secret shop/db-tls` outside the default namespace, or `Pod * of Job backup`. The id never
-   * changes once it is assigned.
+   * Returns an object's id: `Secret db-tls`, `Secret shop/db-tls` outside the default namespace, or
+   * `Pod * of Job backup`. The id never changes once it is assigned.
    */
   idOf(object: KubeObject): string {
     return this.#ids.get(object.metadata.uid) ?? this.#assign(object);
   }
 
-  /** Returns the `Moment` that identifies a change across runs. Must be called in the order in which the changes occurred. */
+  /**
+   * Returns the `Moment` that identifies a change across runs. Must be called in the order in which the
+   * changes occurred.
+   */
   momentOf(change: Change): Moment {
     const known = this.#moments.get(change);
     if (known !== undefined) return known;
@@ -92,7 +100,8 @@ export class Names {
     if (this.#isGenerated(kind, name, generateName)) {
       this.generated.set(name, kind);
       id = `${kind} ${prefix}${owner === undefined ? (generateName ?? '') : ''}*`;
-      // Use the owner's name instead of its id, because the watch event for the owner may not have arrived yet.
+      // Use the owner's name instead of its id, because the watch event for the owner may not have arrived
+      // yet.
       if (owner !== undefined)
         id += ` of ${owner.kind} ${this.#isStable(owner.kind, owner.name) ? owner.name : '*'}`;
     }

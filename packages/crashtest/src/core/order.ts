@@ -1,6 +1,7 @@
 /**
- * Decides the order of the trials. The restart after the workload comes first. Then four lists take turns: the likely `lag`, `crash` and
- * `slow-list` trials, which have found most of the known bugs, and all other trials.
+ * Decides the order of the trials. The restart after the workload comes first. Then four lists take turns:
+ * the likely `lag`, `crash` and `slow-list` trials, which have found most of the known bugs, and all other
+ * trials.
  */
 import type { Candidate } from './faults/fault-type.ts';
 import type { Fault } from './faults/index.ts';

@@ -11,7 +11,9 @@ export interface Step {
   readonly write: Write | undefined;
 }
 
-/** Built-in controllers derive objects of these kinds from other objects, without setting an owner reference. */
+/**
+ * Built-in controllers derive objects of these kinds from other objects, without setting an owner reference.
+ */
 const DERIVED_KINDS = /^(Endpoints|PersistentVolume(Claim)?|Node|IPAddress)$/;
 /** Built-in controllers add these to every namespace. */
 const NAMESPACE_DEFAULTS = new Set(['ServiceAccount default', 'ConfigMap kube-root-ca.crt']);
@@ -22,7 +24,10 @@ export function isDerived(object: KubeObject): boolean {
   return isOwned(object) || DERIVED_KINDS.test(kind) || NAMESPACE_DEFAULTS.has(`${kind} ${metadata.name}`);
 }
 
-/** Reports whether the change looks like a workload step, rather than a status update or a write by a built-in controller. */
+/**
+ * Reports whether the change looks like a workload step, rather than a status update or a write by a built-in
+ * controller.
+ */
 export function isWorkloadStep({ moment, change, write }: Step): boolean {
   return (
     write === undefined && !isDerived(change.object) && !isStatusOnly(moment) && moment.action !== 'finalize'
@@ -120,8 +125,8 @@ export class Outcome {
   }
 
   /**
-   * Counts how often an object with this id was created, deleted or evicted. It does not count short-lived objects that even a correct
-   * operator would create.
+   * Counts how often an object with this id was created, deleted or evicted. It does not count short-lived
+   * objects that even a correct operator would create.
    */
   times(id: string, action: 'create' | 'delete' | 'evict'): number {
     const steps = this.stepsOf(id);
@@ -144,8 +149,9 @@ export class Outcome {
   }
 
   /**
-   * Reports whether the change creates a short-lived object that even a correct operator would create. This happens after an owner is
-   * deleted: the operator keeps recreating the owner's dependents until it sees the deletion, and the garbage collector removes them again.
+   * Reports whether the change creates a short-lived object that even a correct operator would create. This
+   * happens after an owner is deleted: the operator keeps recreating the owner's dependents until it sees the
+   * deletion, and the garbage collector removes them again.
    */
   #isUnavoidable({ type, object, atMs }: Change): boolean {
     if (type !== 'ADDED' || !this.#gone.has(object.metadata.uid)) return false;

@@ -1,4 +1,7 @@
-/** Timings measured in the operator's baseline (fault-free) runs. They determine how long to wait for the operator. */
+/**
+ * Timings measured in the operator's baseline (fault-free) runs. They determine how long to wait for the
+ * operator.
+ */
 import { type Ignores, relevantFields } from './fields.ts';
 import { actionOf, type Change, type Run } from './run.ts';
 

@@ -25,20 +25,29 @@ export interface Plan {
   readonly notes: readonly string[];
 }
 
-/** Amounts that are added to a trial's rank (see `RANK`), so that it runs later than other trials of its fault type. */
+/**
+ * Amounts that are added to a trial's rank (see `RANK`), so that it runs later than other trials of its fault
+ * type.
+ */
 const PENALTY = {
-  /** Faults at updates are tried later, because an operator's updates are usually idempotent, unlike its create and delete requests. */
+  /**
+   * Faults at updates are tried later, because an operator's updates are usually idempotent, unlike its
+   * create and delete requests.
+   */
   update: 1,
-  /** Applies to the operator's last write. No other write follows it, so an interruption there leaves no work half done. */
+  /**
+   * Applies to the operator's last write. No other write follows it, so an interruption there leaves no work
+   * half done.
+   */
   lastWrite: 2,
   /**
-   * Added unless the operator's next write creates another object of the same kind. A fault between two such writes should be tried first,
-   * because an operator often checks only whether the first object exists.
+   * Added unless the operator's next write creates another object of the same kind. A fault between two such
+   * writes should be tried first, because an operator often checks only whether the first object exists.
    */
   singleObject: 0.5,
   /**
-   * For an object that another client creates. Missing a creation is less harmful, because the operator's next list request reveals it. A
-   * list does not reveal a missed deletion or an overwritten update.
+   * For an object that another client creates. Missing a creation is less harmful, because the operator's
+   * next list request reveals it. A list does not reveal a missed deletion or an overwritten update.
    */
   externalCreation: 2,
   /** A change that is not a step of the workload, such as the work of a built-in controller. */
@@ -48,8 +57,8 @@ const PENALTY = {
 };
 
 /**
- * Breaks ties between trials that have the same rank and target the same change. `lag` and `old-view` come last, because delaying an event
- * is less harmful than dropping it.
+ * Breaks ties between trials that have the same rank and target the same change. `lag` and `old-view` come
+ * last, because delaying an event is less harmful than dropping it.
  */
 const TIE_ORDER = [
   ...FAULT_TYPES.filter((type) => type !== 'lag' && type !== 'old-view'),
@@ -95,8 +104,8 @@ export function planTrials(baseline: Baseline, shard: Shard = { index: 1, count:
 }
 
 /**
- * Returns the key that identifies a trial across runs. The key omits `change` if the fault type plans its trials from a whole run
- * (`inRun`), because different runs may end with different steps.
+ * Returns the key that identifies a trial across runs. The key omits `change` if the fault type plans its
+ * trials from a whole run (`inRun`), because different runs may end with different steps.
  */
 function identityOf(fault: Fault, change: string): string {
   const type = faultType(fault.type);
@@ -104,15 +113,17 @@ function identityOf(fault: Fault, change: string): string {
 }
 
 /**
- * Merges the candidates that would inject the same fault. A trial is deferred if its change occurs during the operator's start or in only a
- * few of the baseline runs, or if an earlier trial has the same fault for a similar object.
+ * Merges the candidates that would inject the same fault. A trial is deferred if its change occurs during the
+ * operator's start or in only a few of the baseline runs, or if an earlier trial has the same fault for a
+ * similar object.
  */
 function merged(
   candidates: readonly Candidate<Fault>[],
   { outcomes, generalize }: Baseline,
   stepOf: (fault: Fault) => string,
 ): PlannedTrial[] {
-  // A fault at a pending write finds its target by counting, so it does not matter which fields the write changed.
+  // A fault at a pending write finds its target by counting, so it does not matter which fields the write
+  // changed.
   const targetOf = (fault: Fault) =>
     'earlierWrites' in fault
       ? `${fault.at.object} ${fault.subresource} ${fault.earlierWrites}`
@@ -134,9 +145,9 @@ function merged(
 }
 
 /**
- * SHARD-1: returns the shard that a trial belongs to. Each CI job builds its own plan, so the result must not depend on the other trials.
- * It must also not depend on details that vary between jobs, such as hashes in an object's name, or how the object's updates are batched
- * and counted.
+ * SHARD-1: returns the shard that a trial belongs to. Each CI job builds its own plan, so the result must not
+ * depend on the other trials. It must also not depend on details that vary between jobs, such as hashes in an
+ * object's name, or how the object's updates are batched and counted.
  */
 function shardOf(fault: Fault, count: number): number {
   const { action, object } = fault.at;
@@ -157,7 +168,10 @@ function workloadSteps({ steps, run }: Outcome): [string, string][] {
   });
 }
 
-/** Identifies one step of a baseline run (a run without faults). `reads` lists what the operator read in any of the baseline runs. */
+/**
+ * Identifies one step of a baseline run (a run without faults). `reads` lists what the operator read in any
+ * of the baseline runs.
+ */
 interface Place {
   readonly outcome: Outcome;
   readonly step: Step;
@@ -188,7 +202,10 @@ function operatorWrite({ outcome, step, index, reads }: Place, write: Write): Op
   };
 }
 
-/** Describes another client's change for the planner. Returns undefined if the change does not affect the operator. */
+/**
+ * Describes another client's change for the planner. Returns undefined if the change does not affect the
+ * operator.
+ */
 function externalChange({ outcome, step, index, reads }: Place): ExternalChange | undefined {
   const { moment: at, change } = step;
   const isWatched = reads.has(`watch ${at.resource}`);

@@ -1,4 +1,6 @@
-/** Removes secrets from the results of a run before anything uses them, because users upload reports from CI. */
+/**
+ * Removes secrets from the results of a run before anything uses them, because users upload reports from CI.
+ */
 import { Cleaner } from '@kubelab/inspect/recording';
 import { OUTPUT } from './findings.ts';
 import type { Run } from './run.ts';
@@ -11,7 +13,10 @@ export function cleanerOf(runs: readonly Pick<Run, 'initial' | 'changes'>[]): Cl
   );
 }
 
-/** The names of objects and fields, and kubelab's own description of a failed command, are kept: they identify the symptom. */
+/**
+ * The names of objects and fields, and kubelab's own description of a failed command, are kept: they identify
+ * the symptom.
+ */
 export function redactSymptom(symptom: Symptom, cleaner: Cleaner): Symptom {
   const { object, field, message, expected, actual } = symptom;
   const isNamed = object !== undefined || field !== undefined;

@@ -1,13 +1,21 @@
-/** Finds actions that a trial repeated more often than the baseline runs, even if its final state is right. */
+/**
+ * Finds actions that a trial repeated more often than the baseline runs, even if its final state is right.
+ */
 import type { Ignores } from './fields.ts';
 import type { Outcome } from './outcome.ts';
 import type { Symptom } from './symptom.ts';
 import { counted, timesText } from './words.ts';
 
-/** How many more Events than twice the usual number are still normal. A restarted operator often reports an object's state again. */
+/**
+ * How many more Events than twice the usual number are still normal. A restarted operator often reports an
+ * object's state again.
+ */
 const EVENT_MARGIN = 2;
 
-/** Compares how often an object was evicted, created and deleted. The margin is the amount by which the baseline runs differ. */
+/**
+ * Compares how often an object was evicted, created and deleted. The margin is the amount by which the
+ * baseline runs differ.
+ */
 export function churn(outcomes: readonly Outcome[], trial: Outcome, object: string): Symptom | undefined {
   const countsOf = (action: Parameters<Outcome['times']>[1]) => {
     const usual = outcomes.map((each) => each.times(object, action));
@@ -21,8 +29,8 @@ export function churn(outcomes: readonly Outcome[], trial: Outcome, object: stri
   };
   const [evicted, created, deleted] = [countsOf('evict'), countsOf('create'), countsOf('delete')];
   const excess = [evicted, created, deleted].find(({ actual, limit }) => actual > limit);
-  // Ignore an object that only this trial created, if it was created once and then deleted. The baseline runs may never create such a
-  // short-lived object if the workload is faster than the operator.
+  // Ignore an object that only this trial created, if it was created once and then deleted. The baseline runs
+  // may never create such a short-lived object if the workload is faster than the operator.
   const isShortLived =
     created.actual === 1 && deleted.actual === 1 && created.expected === 0 && trial.count(object) === 0;
   if (excess === undefined || isShortLived) return undefined;
@@ -35,8 +43,8 @@ export function churn(outcomes: readonly Outcome[], trial: Outcome, object: stri
 }
 
 /**
- * Compares the number of Events for each object and reason. Only reasons that also occur in a baseline run are compared, because other
- * Events usually report the fault itself.
+ * Compares the number of Events for each object and reason. Only reasons that also occur in a baseline run
+ * are compared, because other Events usually report the fault itself.
  */
 export function repeatedEvents(
   outcomes: readonly Outcome[],
@@ -47,7 +55,8 @@ export function repeatedEvents(
   if (ignores('Event', '')) return [];
   return [...trial.eventCounts(object)].flatMap(([reason, actual]) => {
     const expected = Math.max(...outcomes.map((each) => each.eventCounts(object).get(reason) ?? 0));
-    // Each failed write excuses one Event, because operators often record an Event before the write, and again for each retry.
+    // Each failed write excuses one Event, because operators often record an Event before the write, and
+    // again for each retry.
     if (expected === 0 || actual - trial.failedWriteCount(object) <= 2 * expected + EVENT_MARGIN) return [];
     const message = `${object} got ${actual} ${reason} Events instead of ${expected}.`;
     return [

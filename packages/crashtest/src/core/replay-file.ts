@@ -12,7 +12,10 @@ export interface Subject {
   readonly manifests?:
     | {
         readonly sources: readonly string[];
-        /** The manifests that were read from standard input, if one of the sources is `-`. Only old files have them. */
+        /**
+         * The manifests that were read from standard input, if one of the sources is `-`. Only old files have
+         * them.
+         */
         readonly stdin?: string | undefined;
         readonly deployment?: string | undefined;
         readonly hostNetwork?: boolean | undefined;

@@ -19,10 +19,16 @@ export interface TrialResult {
   readonly fault: Fault;
   /** `not-repeated` means that the trial showed a symptom, but rerunning the trial did not reproduce it. */
   result: 'passed' | 'finding' | 'accepted' | 'not-repeated' | 'not-tried' | keyof typeof WITHOUT_VERDICT;
-  /** The 1-based number of this trial's finding. `intermittent` is the corresponding number of an intermittent symptom. */
+  /**
+   * The 1-based number of this trial's finding. `intermittent` is the corresponding number of an intermittent
+   * symptom.
+   */
   finding?: number | undefined;
   intermittent?: number;
-  /** The main symptom. A trial that passed has a `detail` only if it differed from the baseline in nothing but a status message. */
+  /**
+   * The main symptom. A trial that passed has a `detail` only if it differed from the baseline in nothing but
+   * a status message.
+   */
   detail?: string | undefined;
   /** Set only for a replay. */
   attempts?: { failed: number; passed: number; withoutVerdict: number };
@@ -102,7 +108,9 @@ export function findingText(finding: Finding): string {
 const withResult = ({ trials }: Report, wanted: string) => trials.filter(({ result }) => result === wanted);
 const triedCount = (report: Report) => report.trials.length - withResult(report, 'not-tried').length;
 
-/** Formats the summary line. Scripts parse its first sentence, so add any new information after that sentence. */
+/**
+ * Formats the summary line. Scripts parse its first sentence, so add any new information after that sentence.
+ */
 function verdictLine(report: Report): string {
   const { findings, intermittent, trials, plan, shard, loops, durationMs } = report;
   if (loops !== undefined)
@@ -135,7 +143,10 @@ function replayLine({ symptom, recurred, judged }: NonNullable<Report['replay']>
   return `${subject} in ${recurred} of ${counted(judged, 'attempt')}${of}`;
 }
 
-/** Returns the mean times of the trials that ran, and the time that one job would need for the whole plan at that rate. */
+/**
+ * Returns the mean times of the trials that ran, and the time that one job would need for the whole plan at
+ * that rate.
+ */
 function timingOf({
   trials,
   plan,
@@ -245,7 +256,10 @@ export function reportJson(report: Report): string {
   return `${JSON.stringify(json, undefined, 2)}\n`;
 }
 
-/** Formats the expected and actual state in the style of a unified diff, followed by the requests and the objects. */
+/**
+ * Formats the expected and actual state in the style of a unified diff, followed by the requests and the
+ * objects.
+ */
 export function diffText({ symptoms, evidence }: Finding): string {
   const hunks = symptoms.map(({ type, message, field, expected, actual }) => {
     const label = type === 'recreated' || type === 'repeated' ? 'times' : (field ?? 'count');
@@ -259,8 +273,8 @@ export function diffText({ symptoms, evidence }: Finding): string {
 }
 
 /**
- * Formats the report as JUnit XML, with one test case per trial. A trial without a verdict is marked as skipped, not passed. If the crash
- * test stopped early, the XML also contains an error.
+ * Formats the report as JUnit XML, with one test case per trial. A trial without a verdict is marked as
+ * skipped, not passed. If the crash test stopped early, the XML also contains an error.
  */
 export function junitXml(
   report: Pick<Report, 'findings' | 'intermittent' | 'trials' | 'loops' | 'stopped' | 'durationMs'>,

@@ -1,10 +1,15 @@
-/** Moves a recorded fault to the corresponding change, because a fix often renames an object or changes which fields a write contains. */
+/**
+ * Moves a recorded fault to the corresponding change, because a fix often renames an object or changes which
+ * fields a write contains.
+ */
 import type { Baseline } from './checks.ts';
 import type { Fault } from './faults/index.ts';
 import type { Step } from './outcome.ts';
 import { type Moment, signatureOf } from './run.ts';
 
-/** Returns the same fault if a baseline run still makes its change, or if there is no corresponding change. */
+/**
+ * Returns the same fault if a baseline run still makes its change, or if there is no corresponding change.
+ */
 export function retargeted(fault: Fault, { outcomes }: Baseline): Fault {
   const { at } = fault;
   if (outcomes.some(({ steps }) => steps.some(({ moment }) => signatureOf(moment) === signatureOf(at))))

@@ -17,14 +17,17 @@ export interface Change {
 export interface Write {
   readonly change: Change;
   readonly subresource: string;
-  /** Whether the request had a `resourceVersion` as its precondition. Only such a request can get a conflict. */
+  /**
+   * Whether the request had a `resourceVersion` as its precondition. Only such a request can get a conflict.
+   */
   readonly isGuarded: boolean;
   /** Whether another write had just failed or lost its response. */
   readonly followsError: boolean;
 }
 
 /**
- * A get, list or write request from the operator, whether or not it changed anything. Requests for leader election and Events are excluded.
+ * A get, list or write request from the operator, whether or not it changed anything. Requests for leader
+ * election and Events are excluded.
  */
 export interface Request {
   /** `get`, `list`, or the HTTP method of a write. */
@@ -52,8 +55,8 @@ export interface EventWrite {
 }
 
 /**
- * A read request as "<type> <resource>", such as `watch pods`. A `cached-list` is a list with `resourceVersion=0`, which allows a stale
- * response.
+ * A read request as "<type> <resource>", such as `watch pods`. A `cached-list` is a list with
+ * `resourceVersion=0`, which allows a stale response.
  */
 export type Read = `${'get' | 'list' | 'cached-list' | 'watch'} ${string}`;
 
@@ -77,7 +80,10 @@ export interface Run {
   readonly staleMs?: readonly [number, number] | undefined;
 }
 
-/** Where the time of a run went, in milliseconds. `workload` does not include the time in which a fault was active. */
+/**
+ * Where the time of a run went, in milliseconds. `workload` does not include the time in which a fault was
+ * active.
+ */
 export type TimeSplit = Record<'reset' | 'operatorStart' | 'workload' | 'fault' | 'settling', number>;
 
 export const noTime = (): TimeSplit => ({ reset: 0, operatorStart: 0, workload: 0, fault: 0, settling: 0 });
@@ -86,8 +92,8 @@ export const noTime = (): TimeSplit => ({ reset: 0, operatorStart: 0, workload: 
 export type Action = 'create' | 'update' | 'delete' | 'finalize';
 
 /**
- * Identifies a change across runs. The overall order of changes varies between runs, so a change is identified by its properties and by its
- * position among identical changes.
+ * Identifies a change across runs. The overall order of changes varies between runs, so a change is
+ * identified by its properties and by its position among identical changes.
  */
 export interface Moment {
   readonly action: Action;
@@ -122,7 +128,10 @@ export function actionOf({ type, object, before }: Change): Action {
   return !wasTerminating && object.metadata.deletionTimestamp !== undefined ? 'delete' : 'update';
 }
 
-/** Returns the paths of the changed fields, truncated to two levels because deeper levels often have generated keys. */
+/**
+ * Returns the paths of the changed fields, truncated to two levels because deeper levels often have generated
+ * keys.
+ */
 export function changedFields({ before, object }: Change): string[] {
   const paths = differences(before, object).flatMap(({ path, before: old, after }) => {
     const whole = old ?? after;
@@ -148,7 +157,10 @@ export function keyOfMoment(moment: Moment): string {
   return `${signatureOf(moment)} ${moment.nth}`;
 }
 
-/** Reports whether any webhook causes requests to be rejected while its server is down, as with the default `failurePolicy: Fail`. */
+/**
+ * Reports whether any webhook causes requests to be rejected while its server is down, as with the default
+ * `failurePolicy: Fail`.
+ */
 export function hasBlockingWebhook(objects: readonly KubeObject[]): boolean {
   return objects.some((object) => {
     const { webhooks = [], spec } = object as {

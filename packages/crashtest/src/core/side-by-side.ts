@@ -3,7 +3,10 @@
 /** A line from the first list, the second list, or both. */
 export type Row = readonly [left: string | undefined, right: string | undefined];
 
-/** The maximum size of the longest-common-subsequence table. Longer lists are not aligned, because the table would use too much memory. */
+/**
+ * The maximum size of the longest-common-subsequence table. Longer lists are not aligned, because the table
+ * would use too much memory.
+ */
 const CELLS_MAX = 16_000_000;
 
 /** Pairs the lines of a longest common subsequence. */

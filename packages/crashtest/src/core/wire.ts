@@ -1,4 +1,6 @@
-/** Parses the parts of Kubernetes API requests and responses that the faults need, in JSON and in protobuf. */
+/**
+ * Parses the parts of Kubernetes API requests and responses that the faults need, in JSON and in protobuf.
+ */
 import { type ObjectMeta, qualifiedResource } from '@kubelab/api';
 import { metadataOfProtobuf, objectOfProtobuf } from '@kubelab/api/server';
 import { attempt } from '@kubelab/component-base';
@@ -19,15 +21,18 @@ export interface ApiRequest {
   url(): string;
 }
 
-/** What to do with the pending events of a watch: send all, send only the first, or end the watch with 410 Gone. */
+/**
+ * What to do with the pending events of a watch: send all, send only the first, or end the watch with 410
+ * Gone.
+ */
 export type Delivery = 'deliver' | 'deliver-one' | 'expire';
 
 export function parseRequest(method: string, url: string, userAgent = ''): ApiRequest {
   const [path = '', search = ''] = url.split(/\?(.*)/s);
   const query = new URLSearchParams(search);
   const original = query.toString();
-  // Handle two special cases: old clients put "watch" in the path, and a namespace's `status` and `finalize` subresources look like
-  // namespaced resources.
+  // Handle two special cases: old clients put "watch" in the path, and a namespace's `status` and `finalize`
+  // subresources look like namespaced resources.
   const plain = path.replace(/^(\/api\/[^/]+|\/apis\/[^/]+\/[^/]+)\/watch\//, '$1/').replace(/\/$/, '');
   const [, own, ofNamespace] = /^\/api\/v1\/namespaces\/([^/]+)\/(status|finalize)$/.exec(plain) ?? [];
   const parts =
@@ -59,8 +64,8 @@ export function isOn(query: URLSearchParams, name: string): boolean {
 }
 
 /**
- * Reports whether the request is a list with `resourceVersion=0`. Only such a list may be served stale data; a list without a
- * `resourceVersion` must be up to date.
+ * Reports whether the request is a list with `resourceVersion=0`. Only such a list may be served stale data;
+ * a list without a `resourceVersion` must be up to date.
  */
 export function permitsStaleList({ verb, query }: ApiRequest): boolean {
   return verb === 'list' && query.get('resourceVersion') === '0' && !query.get('continue');
@@ -84,14 +89,17 @@ export function decodeBody(body: Buffer): Body {
 }
 
 /**
- * Reports whether the body is a Lease that expires, such as a leader election lock. Another candidate can take over such a Lease once its
- * holder stops renewing it.
+ * Reports whether the body is a Lease that expires, such as a leader election lock. Another candidate can
+ * take over such a Lease once its holder stops renewing it.
  */
 export function isExpiringLease({ spec }: Body): boolean {
   return Boolean(spec?.holderIdentity && spec.renewTime && spec.leaseDurationSeconds);
 }
 
-/** Reads a Normal Event of either API group. Returns undefined for a Warning, which reports a problem rather than an action. */
+/**
+ * Reads a Normal Event of either API group. Returns undefined for a Warning, which reports a problem rather
+ * than an action.
+ */
 export function normalEventOf(body: Buffer): Omit<EventWrite, 'atMs'> | undefined {
   const event: Body & EventFields = decodeBody(body);
   const [name, uid] = [event.metadata?.name, (event.involvedObject ?? event.regarding)?.uid];

@@ -9,7 +9,9 @@ type Content = { readonly metadata?: object; readonly [field: string]: unknown }
 export class RunBuilder {
   /** A string that differs between runs, like the random suffix of a generated name. */
   readonly seed: string;
-  /** While true, the operator's writes are recorded with `followsError`, as if an earlier write had failed. */
+  /**
+   * While true, the operator's writes are recorded with `followsError`, as if an earlier write had failed.
+   */
   hasFailed = false;
   /** Whether the operator's updates have a `resourceVersion`. */
   isGuarded = true;

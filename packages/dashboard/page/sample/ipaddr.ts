@@ -1,4 +1,7 @@
-/** Parses IP addresses in the sample recording, which cannot bundle ipaddr.js. The browser's URL parser does the work. */
+/**
+ * Parses IP addresses in the sample recording, which cannot bundle ipaddr.js. The browser's URL parser does
+ * the work.
+ */
 const isValidFourPartDecimal = (text: string) =>
   /^[\d.]+$/.test(text) && URL.parse(`http://${text}`)?.hostname === text;
 

@@ -1,6 +1,7 @@
 /**
- * Renders the sample recording, which is committed and so cannot bundle Preact. It has only the functions that
- * the recording viewer imports, and walks the whole tree after each change, which is fast enough for a small lab.
+ * Renders the sample recording, which is committed and so cannot bundle Preact. It has only the functions
+ * that the recording viewer imports, and walks the whole tree after each change, which is fast enough for a
+ * small lab.
  */
 type Props = Readonly<Record<string, unknown>>;
 type Component = (props: Props) => unknown;

@@ -1,4 +1,6 @@
-/** Writes the YAML that the sample recording shows, which is committed and so cannot bundle the yaml package. */
+/**
+ * Writes the YAML that the sample recording shows, which is committed and so cannot bundle the yaml package.
+ */
 
 /** Strings that no YAML parser takes for a number, a boolean, null or syntax. All others are quoted. */
 const PLAIN = /^(?!(y|n|yes|no|on|off|true|false|null)$)[a-z/][\w./-]*( [\w./-]+|:[\w./-]+)*$/i;

@@ -1,6 +1,7 @@
 /**
- * Pure functions that choose the board's layout from its width and content. A node is drawn as a large box with pod names if there are few
- * nodes, as a small box with dots if there are many, and as a bar if there are very many. The selected node always shows its pod names.
+ * Pure functions that choose the board's layout from its width and content. A node is drawn as a large box
+ * with pod names if there are few nodes, as a small box with dots if there are many, and as a bar if there
+ * are very many. The selected node always shows its pod names.
  */
 export type Density = 'names' | 'tiles' | 'dots' | 'bars';
 
@@ -52,8 +53,8 @@ export function layoutBoard({ widthPx, podCounts, zoom }: BoardInput): BoardLayo
 }
 
 /**
- * Returns the fewest columns that fit `count` boxes in the same number of rows as `most` columns would. This evens out the rows: eight
- * boxes look better in two rows of four than in rows of six and two.
+ * Returns the fewest columns that fit `count` boxes in the same number of rows as `most` columns would. This
+ * evens out the rows: eight boxes look better in two rows of four than in rows of six and two.
  */
 function evenColumns(count: number, most: number): number {
   if (count <= most) return Math.max(1, count);

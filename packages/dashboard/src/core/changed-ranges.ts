@@ -8,8 +8,8 @@ export interface ChangedRange {
 const LOOKAHEAD_LINES = 100;
 
 /**
- * Returns replacements of whole lines that turn `before` into `after`. An editor that applies only these keeps
- * its cursor, scroll position and undo history.
+ * Returns replacements of whole lines that turn `before` into `after`. An editor that applies only these
+ * keeps its cursor, scroll position and undo history.
  */
 export function changedRanges(before: string, after: string): ChangedRange[] {
   const [old, next] = [before.split(/(?<=\n)/), after.split(/(?<=\n)/)];

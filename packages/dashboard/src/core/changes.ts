@@ -41,7 +41,10 @@ export function changesBetween(before: readonly Comparable[], after: readonly Co
   return changes;
 }
 
-/** Returns the first few field paths at which two values differ. Paths are cut off at the first list index to keep them short. */
+/**
+ * Returns the first few field paths at which two values differ. Paths are cut off at the first list index to
+ * keep them short.
+ */
 export function differingFields(a: unknown, b: unknown): string[] {
   const paths = differences(a, b).flatMap(({ path }) => {
     const end = path.findIndex((step) => step.startsWith('['));

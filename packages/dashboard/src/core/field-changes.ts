@@ -10,7 +10,10 @@ export interface FieldChange {
 
 const BOOKKEEPING = /^metadata\.(resourceVersion|generation)$/;
 
-/** Returns the fields in which two versions of an object differ, apart from those that change with every write. */
+/**
+ * Returns the fields in which two versions of an object differ, apart from those that change with every
+ * write.
+ */
 export function fieldChanges(before: unknown, after: unknown): FieldChange[] {
   return [...differences(before, after), ...reorderings(before, after, [])]
     .map(({ path, ...values }) => ({ field: pathText(path), ...values }))

@@ -25,8 +25,8 @@ export function fieldParts(field: string): (string | number)[] {
 }
 
 /**
- * Returns the line of a field's key, or of its nearest ancestor if the field is missing. Some errors omit list
- * indexes. `jsonType`, the type of the rejected value, then selects the item.
+ * Returns the line of a field's key, or of its nearest ancestor if the field is missing. Some errors omit
+ * list indexes. `jsonType`, the type of the rejected value, then selects the item.
  */
 export function lineOfField(
   text: string,

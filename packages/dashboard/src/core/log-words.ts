@@ -35,8 +35,8 @@ const OLD_NAMES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Turns `/registry/pods/default/web-1` into `pod default/web-1`. Some of upstream's keys have the API group before the resource name, and
- * that group is dropped.
+ * Turns `/registry/pods/default/web-1` into `pod default/web-1`. Some of upstream's keys have the API group
+ * before the resource name, and that group is dropped.
  */
 export function keyWords(key: string): string {
   if (!key.startsWith(PREFIX)) return `key ${key}`;

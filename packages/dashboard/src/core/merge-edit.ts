@@ -3,8 +3,8 @@ import { type Document, isMap, isSeq } from 'yaml';
 import { readDocuments } from './yaml-text.ts';
 
 /**
- * Merges the user's edits with concurrent changes by controllers, using a three-way merge as `git` does. It does no I/O. A field conflicts
- * only if both sides changed it to different values.
+ * Merges the user's edits with concurrent changes by controllers, using a three-way merge as `git` does. It
+ * does no I/O. A field conflicts only if both sides changed it to different values.
  */
 export interface Conflict {
   /** The field's path, such as `spec.replicas` or `spec.template.spec.containers[web].image`. */
@@ -14,7 +14,10 @@ export interface Conflict {
 }
 
 export interface Merged {
-  /** The edited text with the concurrent changes merged in. Conflicting fields take their value from the side selected by `prefer`. */
+  /**
+   * The edited text with the concurrent changes merged in. Conflicting fields take their value from the side
+   * selected by `prefer`.
+   */
   readonly text: string;
   readonly conflicts: readonly Conflict[];
 }
@@ -137,7 +140,10 @@ class Merge {
     else this.#document.setIn(this.#existing(path), this.#document.createNode(value));
   }
 
-  /** Turns each ancestor of `path` into a map if needed. An empty field (`labels:`) parses as null, so no key could be added to it. */
+  /**
+   * Turns each ancestor of `path` into a map if needed. An empty field (`labels:`) parses as null, so no key
+   * could be added to it.
+   */
   #existing(path: Path): Path {
     for (let length = 1; length < path.length; length++) {
       const part = path.slice(0, length);
@@ -148,7 +154,10 @@ class Merge {
   }
 }
 
-/** Reports whether the value is a list of uniquely named items, such as containers, environment variables, volumes or conditions. */
+/**
+ * Reports whether the value is a list of uniquely named items, such as containers, environment variables,
+ * volumes or conditions.
+ */
 function isNamedList(value: unknown): value is readonly Fields[] {
   if (!Array.isArray(value) || !value.every(isFields)) return false;
   const names = value.map(nameOf);

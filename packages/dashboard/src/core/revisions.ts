@@ -1,7 +1,8 @@
 /**
- * Pure functions that find the revision that etcd had at a given time. etcd does not record the time of a revision, but each node renews
- * its Lease about once a second. Reading the Leases at a past revision therefore reveals that revision's time. The search narrows the range
- * between such known (time, revision) pairs.
+ * Pure functions that find the revision that etcd had at a given time. etcd does not record the time of a
+ * revision, but each node renews its Lease about once a second. Reading the Leases at a past revision
+ * therefore reveals that revision's time. The search narrows the range between such known (time, revision)
+ * pairs.
  */
 export interface Known {
   readonly revision: number;
@@ -9,8 +10,8 @@ export interface Known {
 }
 
 /**
- * The search for the revision at a given time stops once it is accurate to this many milliseconds. That is about the interval between two
- * Lease renewals.
+ * The search for the revision at a given time stops once it is accurate to this many milliseconds. That is
+ * about the interval between two Lease renewals.
  */
 export const PRECISION_MS = 1100;
 export const PROBES_MAX = 14;
@@ -28,8 +29,8 @@ export type Guess =
   | { readonly isFound: false; readonly probe: number };
 
 /**
- * Performs one step of the search for the revision at `timeMs`. Returns either the closest known (time, revision) pair at or before
- * `timeMs`, or the revision to look up next.
+ * Performs one step of the search for the revision at `timeMs`. Returns either the closest known (time,
+ * revision) pair at or before `timeMs`, or the revision to look up next.
  *
  * `marks` must contain the newest revision. `floor` is the oldest available revision.
  */
@@ -40,8 +41,8 @@ export function guessRevision(marks: readonly Known[], timeMs: number, floor: nu
   const before = marks.findLast((mark) => mark.timeMs <= timeMs);
   const after = marks.find((mark) => mark.timeMs > timeMs) ?? newest;
   if (before === undefined) {
-    // The target time is earlier than all known (time, revision) pairs. Extrapolate backwards and overshoot by 20%, so that the next probe
-    // lands before the target.
+    // The target time is earlier than all known (time, revision) pairs. Extrapolate backwards and overshoot
+    // by 20%, so that the next probe lands before the target.
     const oldest = marks[0] ?? newest;
     if (oldest.revision <= floor) return { isFound: true, mark: oldest };
     const perMs =

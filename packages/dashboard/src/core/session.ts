@@ -5,6 +5,8 @@ export interface Session extends CommandTarget {
   readonly hasToken: boolean;
   /** The name of the token's user. */
   readonly user?: string | undefined;
-  /** The namespace of the token's ServiceAccount, which is the first place to look for what the user may see. */
+  /**
+   * The namespace of the token's ServiceAccount, which is the first place to look for what the user may see.
+   */
   readonly namespace?: string | undefined;
 }

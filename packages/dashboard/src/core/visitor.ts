@@ -1,8 +1,9 @@
 import { createCipheriv, createDecipheriv } from 'node:crypto';
 
 /**
- * Decides who may open the dashboard. The URL that `kubelab open` prints contains a key, which is exchanged once for a session. Both are
- * derived from one secret, so the server stores no sessions. DASH-1: no lab data is served without a valid key or session.
+ * Decides who may open the dashboard. The URL that `kubelab open` prints contains a key, which is exchanged
+ * once for a session. Both are derived from one secret, so the server stores no sessions. DASH-1: no lab data
+ * is served without a valid key or session.
  */
 export const VISIT_VALID_MS = 7 * 24 * 3_600_000;
 
@@ -23,7 +24,9 @@ const TAG_BYTES = 16;
 /** Earlier releases sealed cookies without this, and browsers have sent those to other applications. */
 const PURPOSE = Buffer.from('session');
 
-/** Returns a visitor's session. It is encrypted, because the browser stores it together with the token in it. */
+/**
+ * Returns a visitor's session. It is encrypted, because the browser stores it together with the token in it.
+ */
 export function sealVisitor(secret: Uint8Array, visitor: Visitor, iv: Uint8Array): string {
   const cipher = createCipheriv('aes-256-gcm', secret, iv).setAAD(PURPOSE);
   const text = Buffer.concat([cipher.update(JSON.stringify(visitor), 'utf8'), cipher.final()]);

@@ -1,4 +1,7 @@
-/** Tells which field the cursor is in. It goes by indentation, because a text is rarely valid while it is typed. */
+/**
+ * Tells which field the cursor is in. It goes by indentation, because a text is rarely valid while it is
+ * typed.
+ */
 
 /** The step of a path that enters a list. */
 export const ITEM = '[]';

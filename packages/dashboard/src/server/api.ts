@@ -26,8 +26,8 @@ export interface ApiOptions {
 
 const SOCKETS_MAX = 64;
 /**
- * The timeout for receiving the response headers. It is safe for long-running watches and followed logs, because their headers arrive
- * immediately.
+ * The timeout for receiving the response headers. It is safe for long-running watches and followed logs,
+ * because their headers arrive immediately.
  */
 const ANSWER_MS = 15_000;
 
@@ -48,7 +48,10 @@ export class Api {
     return { server: this.#server(), ca, servername: serverName, ...identity };
   }
 
-  /** Resolves when the response headers have arrived; the caller reads the body. Rejects if no server responds. */
+  /**
+   * Resolves when the response headers have arrived; the caller reads the body. Rejects if no server
+   * responds.
+   */
   send(asked: ApiRequest): Promise<IncomingMessage> {
     const answer = this.#sendToAny(asked);
     if (asked.method === 'GET' && asked.token === undefined) this.#options.watches?.observe(asked, answer);
@@ -79,7 +82,8 @@ export class Api {
   }
 
   /**
-   * Returns the HTTPS agent for a request. The agent for requests with a user's token does not present the dashboard's client certificate.
+   * Returns the HTTPS agent for a request. The agent for requests with a user's token does not present the
+   * dashboard's client certificate.
    */
   #agentFor(token: string | undefined): Agent {
     if (this.#agents === undefined) {

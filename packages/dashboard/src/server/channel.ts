@@ -16,7 +16,10 @@ import type { Visitor } from '../core/visitor.ts';
 import type { Api } from './api.ts';
 import type { TutorLink } from './tutor-link.ts';
 
-/** If more than this is buffered for a slow browser, the stream from the API is paused until the browser catches up. */
+/**
+ * If more than this is buffered for a slow browser, the stream from the API is paused until the browser
+ * catches up.
+ */
 const BUFFERED_BYTES_MAX = 4 * 1024 * 1024;
 const CATCH_UP_MS = 50;
 const ERROR_CHARACTERS_MAX = 4000;
@@ -27,7 +30,10 @@ interface OpenStream {
   size?(columns: number, rows: number): void;
 }
 
-/** Serves one browser tab's WebSocket: its watches, followed logs and terminals, all with the user's own permissions. */
+/**
+ * Serves one browser tab's WebSocket: its watches, followed logs and terminals, all with the user's own
+ * permissions.
+ */
 export function serveChannel(
   socket: WebSocket,
   api: Api,

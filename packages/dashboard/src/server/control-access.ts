@@ -4,7 +4,9 @@ import type { Api } from './api.ts';
 const REVIEW_BYTES_MAX = 1024 * 1024;
 
 const EVERYTHING = { group: '*', resource: '*' } as const;
-/** The permission that is needed to see the lab's components, which the API represents as pods in kube-system. */
+/**
+ * The permission that is needed to see the lab's components, which the API represents as pods in kube-system.
+ */
 const LIST_MEMBERS = { verb: 'list', group: '', resource: 'pods', namespace: 'kube-system' } as const;
 
 export type ControlAccess =
@@ -12,8 +14,8 @@ export type ControlAccess =
   | { readonly type: 'refused'; readonly code: 401 | 403; readonly message: string };
 
 /**
- * Checks whether a user's token permits a request to the control service. The dashboard must check this, because the service sees only the
- * dashboard's identity.
+ * Checks whether a user's token permits a request to the control service. The dashboard must check this,
+ * because the service sees only the dashboard's identity.
  *
  * DASH-4: users see only what they may list, and only administrators can perform actions.
  */
@@ -35,7 +37,8 @@ export async function controlAccess(
       : "only a cluster administrator can control the lab's members";
     return { type: 'refused', code: 403, message };
   }
-  // Raft log entries reference objects of every kind, including Secrets, so reading them requires permission to list everything.
+  // Raft log entries reference objects of every kind, including Secrets, so reading them requires permission
+  // to list everything.
   const isWhole = !isLog || (await review(api, token, { verb: 'list', ...EVERYTHING })) === 'allowed';
   return { type: isWhole ? 'whole' : 'without-entries' };
 }
@@ -58,7 +61,9 @@ async function review(
   return found.allowed === true ? 'allowed' : 'denied';
 }
 
-/** Returns the name of the token's user, as `kubectl auth whoami` does, or undefined if the token is rejected. */
+/**
+ * Returns the name of the token's user, as `kubectl auth whoami` does, or undefined if the token is rejected.
+ */
 export async function userOf(api: Api, token: string): Promise<string | undefined> {
   // Other characters cannot be sent in a header.
   if (!/^[!-~]+$/.test(token)) return undefined;

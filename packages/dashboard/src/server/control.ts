@@ -12,7 +12,10 @@ export interface ControlOptions {
 }
 
 const ANSWER_MS = 60_000;
-/** The timeout for an action. It is long, because the "Go back here" action waits for components to start and for pods to terminate. */
+/**
+ * The timeout for an action. It is long, because the "Go back here" action waits for components to start and
+ * for pods to terminate.
+ */
 const ACTION_MS = 300_000;
 
 /** A client of the control service, which kills, pauses and disconnects the lab's nodes and components. */

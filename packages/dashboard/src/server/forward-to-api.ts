@@ -13,8 +13,9 @@ const PASSED_ON = ['accept', 'content-type', 'if-none-match'] as const;
 const PASSED_BACK = ['content-type', 'etag', 'warning', 'retry-after', 'audit-id'] as const;
 
 /**
- * DASH-3: headers that sandbox every API response, so that the browser treats it as data and never runs it. Otherwise a page that a pod
- * serves through the API server's proxy could run with the dashboard's permissions.
+ * DASH-3: headers that sandbox every API response, so that the browser treats it as data and never runs it.
+ * Otherwise a page that a pod serves through the API server's proxy could run with the dashboard's
+ * permissions.
  */
 const AS_DATA = {
   'content-security-policy': "default-src 'none'; sandbox",

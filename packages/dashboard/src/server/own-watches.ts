@@ -3,7 +3,10 @@ import { attempt, type Clock, errorMessage, type Logger } from '@kubelab/compone
 import { WatchHealth } from '@kubelab/component-base/watch-health';
 import { parseApiPath } from '@kubelab/inspect/api-path';
 
-/** Reports the lists and watches that keep failing, of those that the dashboard makes for browsers with its own identity. */
+/**
+ * Reports the lists and watches that keep failing, of those that the dashboard makes for browsers with its
+ * own identity.
+ */
 export class OwnWatches {
   readonly #deps: { readonly clock: Clock; readonly log: Logger };
   readonly #failing = new Map<string, WatchHealth>();

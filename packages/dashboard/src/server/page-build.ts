@@ -1,4 +1,5 @@
-// The image build imports this file before any package is installed, so this file must not import any packages.
+// The image build imports this file before any package is installed, so this file must not import any
+// packages.
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
@@ -14,7 +15,8 @@ export const STAMP_FILE = 'sources.sha256';
 export type BuildState = 'built' | 'building' | { readonly error: string };
 
 /**
- * The built UI. In a checkout it is rebuilt when its sources have changed; a published package contains the built UI and no sources.
+ * The built UI. In a checkout it is rebuilt when its sources have changed; a published package contains the
+ * built UI and no sources.
  */
 export class PageBuild {
   readonly folder = join(PACKAGE, 'dist');

@@ -19,7 +19,10 @@ import { UsedKeys } from './used-keys.ts';
 
 const secret = visitSecret('a private key');
 
-/** A fake API server that answers every request with HTML that contains a script. The dashboard must not let a browser run that script. */
+/**
+ * A fake API server that answers every request with HTML that contains a script. The dashboard must not let a
+ * browser run that script.
+ */
 const upstream = createServer((_, response) =>
   response
     .writeHead(200, { 'content-type': 'text/html', 'set-cookie': 'theirs=1' })

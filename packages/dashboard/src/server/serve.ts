@@ -50,7 +50,8 @@ const OPEN_UI = "location.replace('/' + location.hash)";
 export function createDashboardServer(deps: ServeDeps): Server {
   const { secret, api, control, site, clock, log } = deps;
   const tutor = new TutorLink();
-  // Allow large headers, because a browser sends the cookies of every application that has ever run on localhost.
+  // Allow large headers, because a browser sends the cookies of every application that has ever run on
+  // localhost.
   const server = http.createServer(
     { ...IDLE_CONNECTION, maxHeaderSize: HEADER_BYTES_MAX },
     (request, response) => {
@@ -132,7 +133,8 @@ export function createDashboardServer(deps: ServeDeps): Server {
   }
 
   /**
-   * GET returns the current identity. POST `{token}` switches to the token's user. An empty token switches back to the lab's administrator.
+   * GET returns the current identity. POST `{token}` switches to the token's user. An empty token switches
+   * back to the lab's administrator.
    */
   async function session(
     visitor: Visitor,
@@ -226,8 +228,8 @@ export function createDashboardServer(deps: ServeDeps): Server {
   }
 
   /**
-   * Accepts the tutor's WebSocket if its key is valid. The key is sent in an HTTP header, because web pages cannot set headers on a
-   * WebSocket request.
+   * Accepts the tutor's WebSocket if its key is valid. The key is sent in an HTTP header, because web pages
+   * cannot set headers on a WebSocket request.
    */
   async function admitTutor(request: IncomingMessage, socket: Duplex, head: Buffer): Promise<void> {
     if (useKey(String(request.headers[TUTOR_KEY_HEADER])) !== 'valid') {

@@ -16,8 +16,8 @@ const TYPES: Readonly<Record<string, string>> = {
 const NONCE_MARK = '__NONCE__';
 
 /**
- * Returns a Content-Security-Policy that only allows the dashboard's scripts, styles, fonts and images. `nonce` allows the styles that the
- * terminal library adds.
+ * Returns a Content-Security-Policy that only allows the dashboard's scripts, styles, fonts and images.
+ * `nonce` allows the styles that the terminal library adds.
  */
 function contentPolicy(nonce: string, hasInlineScript: boolean): string {
   return [
@@ -43,7 +43,9 @@ function headers(nonce: string, hasInlineScript = false): Record<string, string>
   };
 }
 
-/** Serves the UI's static files. They are the same for all visitors, so requests for them need no access key. */
+/**
+ * Serves the UI's static files. They are the same for all visitors, so requests for them need no access key.
+ */
 export class Site {
   readonly #build: PageBuild;
   readonly #makeNonce: () => string;

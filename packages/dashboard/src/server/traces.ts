@@ -18,7 +18,10 @@ const REFUSALS: Readonly<Record<number, string>> = {
 
 type StoreMember = Member & { readonly store?: { readonly appliedIndex: number } };
 
-/** Collects trace steps from all API servers, limited to those that the user is allowed to see. Adds the Raft index of each write. */
+/**
+ * Collects trace steps from all API servers, limited to those that the user is allowed to see. Adds the Raft
+ * index of each write.
+ */
 export async function gatherTraces(
   api: Api,
   control: Control | undefined,

@@ -14,8 +14,8 @@ export interface TutorHandlers {
 const CATCH_UP_MS = 50;
 
 /**
- * Relays lesson streams between browsers and the tutor. `kubelab learn` runs the tutor on the user's machine, and the tutor connects to the
- * dashboard.
+ * Relays lesson streams between browsers and the tutor. `kubelab learn` runs the tutor on the user's machine,
+ * and the tutor connects to the dashboard.
  */
 export class TutorLink {
   #socket: WebSocket | undefined;

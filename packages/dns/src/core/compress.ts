@@ -3,12 +3,14 @@ import { FIELDS_BYTES, HEADER_BYTES, namesInData } from './records.ts';
 
 /** A pointer has 14 bits for its offset (RFC 1035 §4.1.4). */
 const PLACES_MAX = 0x3fff;
-/** Only the types of RFC 1035 may have compressed names in their data (RFC 3597 §4). The last of these is MX. */
+/**
+ * Only the types of RFC 1035 may have compressed names in their data (RFC 3597 §4). The last of these is MX.
+ */
 const COMPRESSED_TYPE_MAX = 15;
 
 /**
- * Applies DNS name compression to a message whose names are written in full: a suffix that appeared earlier is
- * replaced with a pointer. Twenty addresses, or a long chain of CNAMEs, then fit into a 512-byte datagram.
+ * Applies DNS name compression to a message whose names are written in full: a suffix that appeared earlier
+ * is replaced with a pointer. Twenty addresses, or a long chain of CNAMEs, then fit into a 512-byte datagram.
  */
 export function compressNames(message: Buffer): Uint8Array {
   const out = Buffer.alloc(message.length);

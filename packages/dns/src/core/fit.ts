@@ -46,7 +46,8 @@ export function encodeReply(query: Query, reply: Reply): Uint8Array {
 }
 
 function encodeWhole({ packet }: Query, { code, flags, answers, authorities, additionals }: Reply) {
-  // The response to an EDNS query must also use EDNS (RFC 6891 §6.1.1). Like CoreDNS, echo the client's cookie.
+  // The response to an EDNS query must also use EDNS (RFC 6891 §6.1.1). Like CoreDNS, echo the client's
+  // cookie.
   const edns = [ednsOf(packet) ?? []].flat().map((asked) => ({
     ...asked,
     extendedRcode: 0,

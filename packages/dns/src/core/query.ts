@@ -1,4 +1,7 @@
-/** A query and its reply, as the plugins see them. Names have no trailing dot, the root is `.`, and `names.ts` has their escapes. */
+/**
+ * A query and its reply, as the plugins see them. Names have no trailing dot, the root is `.`, and `names.ts`
+ * has their escapes.
+ */
 import { type Answer, AUTHORITATIVE_ANSWER, type OptAnswer, type Packet } from 'dns-packet';
 import { escaped } from './names.ts';
 
@@ -63,7 +66,10 @@ export function mapSections(
   };
 }
 
-/** Classifies a reply for the plugins `cache` and `log`. A denial says that the name or the type does not exist. */
+/**
+ * Classifies a reply for the plugins `cache` and `log`. A denial says that the name or the type does not
+ * exist.
+ */
 export function classOf({ code, answers, authorities }: Reply): 'success' | 'denial' | 'error' {
   const hasSoa = authorities.some(({ type }) => type === 'SOA');
   if (code === NOERROR) return answers.length === 0 && hasSoa ? 'denial' : 'success';

@@ -22,8 +22,8 @@ const NAMES_IN_DATA: Readonly<Record<number, readonly [offset: number, count: nu
 }; // biome-ignore format: a table
 
 /**
- * A record from another server. `raw` has everything between its name and its target, if it has one. Other records
- * have no `data`.
+ * A record from another server. `raw` has everything between its name and its target, if it has one. Other
+ * records have no `data`.
  */
 type RawRecord = ResourceRecord & { readonly raw?: Buffer };
 

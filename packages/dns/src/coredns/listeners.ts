@@ -1,4 +1,7 @@
-/** Opens the ports that a Corefile names: those of its zones, and those of the plugins `health`, `ready` and `prometheus`. */
+/**
+ * Opens the ports that a Corefile names: those of its zones, and those of the plugins `health`, `ready` and
+ * `prometheus`.
+ */
 import { networkInterfaces } from 'node:os';
 import {
   errorMessage,
@@ -31,7 +34,9 @@ export class Listeners {
     this.#deps = deps;
   }
 
-  /** Opens the ports of these blocks, and then closes all others. A port that is already open loses no query. */
+  /**
+   * Opens the ports of these blocks, and then closes all others. A port that is already open loses no query.
+   */
   async follow(blocks: readonly ServerBlock[]): Promise<void> {
     const wanted = new Map<string, () => Promise<Close>>();
     const { metrics } = this.#deps;

@@ -29,10 +29,15 @@ const flags = {
 type Context = ComponentContext<typeof flags>;
 
 const RELOAD_MS = 2000;
-/** The period of kubeadm's readiness probe. A lab probes more often, and a line for each probe would bury the cause in the log. */
+/**
+ * The period of kubeadm's readiness probe. A lab probes more often, and a line for each probe would bury the
+ * cause in the log.
+ */
 const WAITING_LOG_MS = 10_000;
 
-/** Cluster DNS for the pods of the Deployment `coredns`. Unlike `dns`, it exits if its Corefile is invalid. */
+/**
+ * Cluster DNS for the pods of the Deployment `coredns`. Unlike `dns`, it exits if its Corefile is invalid.
+ */
 export const coredns: ComponentOptions<typeof flags> = {
   name: 'coredns',
   summary: "Serves cluster DNS in a pod, with CoreDNS's command line and Corefile.",

@@ -81,7 +81,9 @@ async function ruleOf(line: Line, setup: Setup) {
   const most =
     integerOf(optionOf(line, 'max_concurrent')?.[0] ?? '0', 'max_concurrent', 0, 2 ** 31) || Infinity;
   const forced = optionOf(line, 'force_tcp') ? 'tcp' : optionOf(line, 'prefer_udp') ? 'udp' : undefined;
-  /** Clients that ask the same question share one query, which also keeps a forwarding loop from multiplying. */
+  /**
+   * Clients that ask the same question share one query, which also keeps a forwarding loop from multiplying.
+   */
   const inFlight = new Map<string, Promise<Reply>>();
 
   async function exchange(packet: Packet, transport: Query['transport']): Promise<Reply> {
@@ -141,8 +143,8 @@ async function ruleOf(line: Line, setup: Setup) {
 }
 
 /**
- * Uses EDNS only if the client does. Leaves out the client's EDNS options, such as its cookie, because the reply
- * may be shared and cached.
+ * Uses EDNS only if the client does. Leaves out the client's EDNS options, such as its cookie, because the
+ * reply may be shared and cached.
  */
 function upstreamQuery({ packet, name, type }: Query): Packet {
   const [question] = packet.questions ?? [];

@@ -12,7 +12,10 @@ import { prometheus } from './prometheus.ts';
 import { rewrite } from './rewrite.ts';
 import { template } from './template.ts';
 
-/** The plugins in the order in which they see a query. As in CoreDNS, their order in the Corefile does not matter. */
+/**
+ * The plugins in the order in which they see a query. As in CoreDNS, their order in the Corefile does not
+ * matter.
+ */
 export const PLUGINS: readonly Plugin[] = [
   prometheus,
   errors,

@@ -62,7 +62,8 @@ export const kubernetes: Plugin = {
           : { records: hosts.map((data) => ({ type: 'PTR', name, ttl, data })) };
       }
       if (pods === 'disabled' && lower.endsWith(`.pod.${zone}`)) return undefined;
-      const found: ZoneAnswer = answerFromZone(cluster, { domain: zone, ttl, hasPod }, name, type); // DNS-1, DNS-2
+      // DNS-1, DNS-2
+      const found: ZoneAnswer = answerFromZone(cluster, { domain: zone, ttl, hasPod }, name, type);
       // Resolvers expect the answer to use the letter case of the question.
       return found.kind === 'answer'
         ? { ...found, records: found.records.map((each) => ({ ...each, name })) }

@@ -3,7 +3,9 @@ import type { Plugin } from './plugin.ts';
 
 const isShuffled = ({ type }: ResourceRecord) => type === 'A' || type === 'AAAA' || type === 'MX';
 
-/** Shuffles the A, AAAA and MX records, because most clients use only the first. CNAMEs stay in front of them. */
+/**
+ * Shuffles the A, AAAA and MX records, because most clients use only the first. CNAMEs stay in front of them.
+ */
 export const loadbalance: Plugin = {
   name: 'loadbalance',
   setUp:

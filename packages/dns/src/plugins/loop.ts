@@ -6,7 +6,9 @@ import type { Plugin } from './plugin.ts';
 const PROBES_MAX = 10;
 const PROBE_MS = 1000;
 
-/** Detects a forwarding loop after the Corefile is loaded, with a query for a name that nobody else asks for. */
+/**
+ * Detects a forwarding loop after the Corefile is loaded, with a query for a name that nobody else asks for.
+ */
 export const loop: Plugin = {
   name: 'loop',
   setUp(_lines, { domain, port, random, clock, signal, resolve, onLoop }) {

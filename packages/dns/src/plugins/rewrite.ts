@@ -55,7 +55,8 @@ function nameRule(args: readonly string[]) {
   const [match = '', from = '', to = '', ...rest] = args.length === 2 ? ['exact', ...args] : args;
   const kind = match.toLowerCase();
   const explicit: AnswerRule[] = [];
-  // Resolvers discard records whose name is not the one that they asked for. Only exact rules restore it by default.
+  // Resolvers discard records whose name is not the one that they asked for. Only exact rules restore it by
+  // default.
   let isAuto = kind === 'exact';
   if (rest.length > 0 && rest[0] !== 'answer') throw new Error(`too many arguments for a ${kind} rule`);
   while (rest.length > 0) {

@@ -26,7 +26,10 @@ export interface Credentials {
 export interface GatedMember {
   readonly machine: { readonly state: { readonly auth: AuthStore } };
   readonly applied: number;
-  /** The index of the last log entry that already existed at startup. The age of the entries up to this index is unknown. */
+  /**
+   * The index of the last log entry that already existed at startup. The age of the entries up to this index
+   * is unknown.
+   */
   readonly foundTo: number;
   readonly options: { readonly log: Logger };
   linearize(): Promise<void>;
@@ -36,8 +39,8 @@ export interface GatedMember {
 export const NO_PASSWORD_TEXT = 'auth: authentication failed, password was given for no password user';
 
 /**
- * Identifies the user of a request and adds the user's name to the proposal. Authorization happens later: in `apply`, or where local state
- * is read.
+ * Identifies the user of a request and adds the user's name to the proposal. Authorization happens later: in
+ * `apply`, or where local state is read.
  */
 export class AuthGate {
   readonly #member: GatedMember;
@@ -60,8 +63,8 @@ export class AuthGate {
   }
 
   /**
-   * Identifies the caller by the `token` or `authorization` header, or else by the client certificate. Returns undefined if the call has
-   * neither. Throws if the token is invalid.
+   * Identifies the caller by the `token` or `authorization` header, or else by the client certificate.
+   * Returns undefined if the call has neither. Throws if the token is invalid.
    */
   async identify(call: Credentials | undefined): Promise<AuthInfo | undefined> {
     if (!this.isEnabled || call === undefined) return undefined;
@@ -73,7 +76,10 @@ export class AuthGate {
     return known;
   }
 
-  /** Like `identify`, but returns `NOBODY` if the call has no user. Use it before an access check that reports a missing user itself. */
+  /**
+   * Like `identify`, but returns `NOBODY` if the call has no user. Use it before an access check that reports
+   * a missing user itself.
+   */
   async who(call: Credentials | undefined): Promise<AuthInfo> {
     return (await this.identify(call)) ?? NOBODY;
   }
@@ -100,8 +106,9 @@ export class AuthGate {
         return await this.#member.propose(header === undefined ? body : { ...body, header });
       } catch (error) {
         if (!(error instanceof EtcdError) || error.reason !== 'authOldRevision') throw error;
-        // Users or roles changed while the request was in flight, so identify the user again and retry with the new auth revision. A
-        // request with a signed token (JWT) cannot be retried, because the token contains a fixed auth revision.
+        // Users or roles changed while the request was in flight, so identify the user again and retry with
+        // the new auth revision. A request with a signed token (JWT) cannot be retried, because the token
+        // contains a fixed auth revision.
         const now = await this.identify(call);
         if (now === undefined || now.authRevision <= (header?.authRevision ?? 0)) throw error;
         header = now;
@@ -130,7 +137,8 @@ export class AuthGate {
       }
       const authenticate = { name, tokenPrefix: tokens.newPrefix() };
       const response: { token?: string } = await this.#member.propose({ auth: { authenticate } });
-      // If the users changed while the password was being checked, the hash that was used may be stale, so check the password again.
+      // If the users changed while the password was being checked, the hash that was used may be stale, so
+      // check the password again.
       if (this.store.revision === revision)
         return { ...response, token: await tokens.issue(name, revision, response.token ?? '') };
     }
@@ -144,8 +152,8 @@ export class AuthGate {
     const { tokens } = this.#options;
     if (change.authenticate !== null) {
       const { token = '' } = applied.response as { token?: string };
-      // AUTH-4: do not store the token if its log entry was written before this member started. The token may have expired since then, and
-      // must not become valid again.
+      // AUTH-4: do not store the token if its log entry was written before this member started. The token may
+      // have expired since then, and must not become valid again.
       const isNew = this.#member.applied > this.#member.foundTo;
       if (isNew && change.authenticate.tokenPrefix !== '') tokens.assigned?.(token, change.authenticate.name);
     }
@@ -154,7 +162,10 @@ export class AuthGate {
     if (change.disable !== null) tokens.forgetAll?.();
   }
 
-  /** Invalidates all stored tokens after a snapshot has replaced the state, because any password may have changed. */
+  /**
+   * Invalidates all stored tokens after a snapshot has replaced the state, because any password may have
+   * changed.
+   */
   restored(): void {
     this.#options.tokens.forgetAll?.();
   }
@@ -167,7 +178,10 @@ export class AuthGate {
     return this.#options.tokens.identify(token, this.store.revision);
   }
 
-  /** Returns the token's user. If the token was issued by a member that has applied more of the log, this member catches up first. */
+  /**
+   * Returns the token's user. If the token was issued by a member that has applied more of the log, this
+   * member catches up first.
+   */
   async #ownerWhenApplied(token: string): Promise<AuthInfo | undefined> {
     const entry = this.#options.tokens.entryOf?.(token);
     if (entry === undefined || entry <= this.#member.applied) return undefined;

@@ -18,7 +18,9 @@ export interface AuthFlags {
   readonly trustsCertificates?: boolean;
 }
 
-/** Builds the auth options, using etcd's defaults for unset flags. Throws `UsageError` for an invalid `token`. */
+/**
+ * Builds the auth options, using etcd's defaults for unset flags. Throws `UsageError` for an invalid `token`.
+ */
 export function authOptions({ clock, random, ...flags }: AuthFlags): AuthOptions {
   return {
     tokens: tokenProvider(flags.token ?? 'simple', { clock, random, ttlMs: flags.ttlMs ?? 300_000 }),

@@ -8,8 +8,9 @@ const KEY_TYPES: Readonly<Record<string, string>> = { RS: 'rsa', PS: 'rsa', ES: 
 const ALGORITHM = /^((HS|RS|PS|ES)(256|384|512)|EdDSA)$/;
 
 /**
- * Parses the options of etcd's `--auth-token=jwt,pub-key=…,priv-key=…,sign-method=…,ttl=…`. The key files are in PEM format, except with
- * the HS* methods, which use the whole `priv-key` file as the secret. Throws `UsageError`.
+ * Parses the options of etcd's `--auth-token=jwt,pub-key=…,priv-key=…,sign-method=…,ttl=…`. The key files are
+ * in PEM format, except with the HS* methods, which use the whole `priv-key` file as the secret. Throws
+ * `UsageError`.
  */
 export function jwtOptions(options: ReadonlyMap<string, string>): Omit<JwtOptions, 'clock'> {
   const algorithm = options.get('sign-method') ?? '';

@@ -73,7 +73,8 @@ describe('signed tokens', () => {
       () => provider('jwt,priv-key=@rsa.key,sign-method=PS256').issue('root', 7, ''),
     ],
     [
-      // A known attack: the token is signed with a different algorithm that uses the public key as its secret.
+      // A known attack: the token is signed with a different algorithm that uses the public key as its
+      // secret.
       'a token signed with another algorithm',
       () => new SignJWT({ username: 'root', revision: 7 }).setProtectedHeader({ alg: 'HS256' }).sign(secret),
     ],

@@ -15,8 +15,9 @@ export interface JwtOptions {
 }
 
 /**
- * Issues signed JWTs that contain the user name, auth revision and expiry time, so that members do not have to store tokens. A token from
- * an older auth revision is rejected (`revision of auth store is old`), and the client must log in again.
+ * Issues signed JWTs that contain the user name, auth revision and expiry time, so that members do not have
+ * to store tokens. A token from an older auth revision is rejected (`revision of auth store is old`), and the
+ * client must log in again.
  */
 export class JwtTokens implements TokenProvider {
   readonly #options: JwtOptions;

@@ -24,7 +24,10 @@ const WAITING_MAX = 256;
 /** How long the worker thread may be idle before it is stopped. Stopping it frees several megabytes. */
 const IDLE_MS = 10_000;
 
-/** Runs bcrypt in a thread of its own, one password at a time, so that heartbeats and other clients' requests do not have to wait. */
+/**
+ * Runs bcrypt in a thread of its own, one password at a time, so that heartbeats and other clients' requests
+ * do not have to wait.
+ */
 export class BcryptPasswords implements Passwords {
   readonly #options: BcryptOptions;
   readonly #waiters = new Map<number, PromiseWithResolvers<string | boolean>>();

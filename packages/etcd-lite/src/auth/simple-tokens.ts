@@ -15,12 +15,12 @@ export interface SimpleTokensOptions {
 }
 
 /**
- * Random tokens that members have to store: `<16 letters>.<index of the log entry that issued it>`. All members learn each token from the
- * log, so a client can use it with any member. Tokens are kept in memory only: after a restart or a snapshot, clients have to log in
- * again.
+ * Random tokens that members have to store: `<16 letters>.<index of the log entry that issued it>`. All
+ * members learn each token from the log, so a client can use it with any member. Tokens are kept in memory
+ * only: after a restart or a snapshot, clients have to log in again.
  * Invariants
- *   AUTH-4  a token belongs to one user, and becomes invalid when the user is deleted, the password changes, or the token is
- *           unused for its TTL
+ *   AUTH-4  a token belongs to one user, and becomes invalid when the user is deleted, the password changes,
+ *           or the token is unused for its TTL
  */
 export class SimpleTokens implements TokenProvider {
   readonly #options: SimpleTokensOptions;
@@ -34,8 +34,8 @@ export class SimpleTokens implements TokenProvider {
   newPrefix(): string {
     let prefix = '';
     while (prefix.length < PREFIX_LENGTH) {
-      // Only use bytes below `UNBIASED_BELOW`, which is a multiple of `LETTERS.length`. Larger values would make some letters more likely
-      // than others (modulo bias).
+      // Only use bytes below `UNBIASED_BELOW`, which is a multiple of `LETTERS.length`. Larger values would
+      // make some letters more likely than others (modulo bias).
       for (const byte of this.#options.random.bytes(PREFIX_LENGTH))
         if (byte < UNBIASED_BELOW) prefix += LETTERS[byte % LETTERS.length];
     }

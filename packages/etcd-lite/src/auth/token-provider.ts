@@ -2,18 +2,24 @@ import { EtcdError } from '../core/errors.ts';
 import type { AuthInfo } from '../wire.ts';
 
 /**
- * Issues a token once a user's password has been checked, and identifies the user by that token in later calls. This is etcd's
- * `TokenProvider` (server/auth/store.go).
+ * Issues a token once a user's password has been checked, and identifies the user by that token in later
+ * calls. This is etcd's `TokenProvider` (server/auth/store.go).
  */
 export interface TokenProvider {
-  /** Returns a new token prefix, to which the log entry's index is later appended. Returns '' if tokens do not depend on the log. */
+  /**
+   * Returns a new token prefix, to which the log entry's index is later appended. Returns '' if tokens do not
+   * depend on the log.
+   */
   newPrefix(): string;
   /**
-   * Returns the token for a user whose password has been verified. `assigned` consists of the prefix from `newPrefix` and the index of the
-   * log entry that recorded the authentication.
+   * Returns the token for a user whose password has been verified. `assigned` consists of the prefix from
+   * `newPrefix` and the index of the log entry that recorded the authentication.
    */
   issue(username: string, authRevision: number, assigned: string): Promise<string>;
-  /** Returns the user of a token, or undefined if it is not valid. `authRevision` is the current auth revision. */
+  /**
+   * Returns the user of a token, or undefined if it is not valid. `authRevision` is the current auth
+   * revision.
+   */
   identify(token: string, authRevision: number): Promise<AuthInfo | undefined>;
   // The remaining methods are needed only by providers whose tokens are stored on the etcd members.
   /** Returns the index of the log entry that issued the token, or undefined if there is none. */

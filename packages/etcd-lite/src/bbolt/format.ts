@@ -1,16 +1,24 @@
 /**
- * The file format of bbolt, etcd's database: a copy-on-write B+tree of fixed-size pages. The file starts with two meta pages, and the newer
- * valid one is used. All numbers are little-endian, because bbolt writes structs in memory layout and etcd does not run on big-endian
- * machines.
+ * The file format of bbolt, etcd's database: a copy-on-write B+tree of fixed-size pages. The file starts with
+ * two meta pages, and the newer valid one is used. All numbers are little-endian, because bbolt writes
+ * structs in memory layout and etcd does not run on big-endian machines.
  */
 export const MAGIC = 0xed0cdaed;
 export const VERSION = 2;
-/** The page size on x86 and ARM. A file may use a different page size, which is recorded in its meta pages. */
+/**
+ * The page size on x86 and ARM. A file may use a different page size, which is recorded in its meta pages.
+ */
 export const PAGE_BYTES = 4096;
 
-/** A page header contains the page ID (u64), the type (u16), the number of elements (u16) and the number of overflow pages (u32). */
+/**
+ * A page header contains the page ID (u64), the type (u16), the number of elements (u16) and the number of
+ * overflow pages (u32).
+ */
 export const PAGE_HEADER_BYTES = 16;
-/** In a leaf: flags, position, key length and value length, u32 each. In a branch: position u32, key length u32, page u64. */
+/**
+ * In a leaf: flags, position, key length and value length, u32 each. In a branch: position u32, key length
+ * u32, page u64.
+ */
 export const ELEMENT_BYTES = 16;
 /** The value of a bucket's entry: root page u64 (0 if the bucket follows inline), sequence u64. */
 export const BUCKET_HEADER_BYTES = 16;
@@ -54,7 +62,9 @@ export interface Meta {
   readonly txid: bigint;
 }
 
-/** The size of a meta page's content: the page header, the fields that `writeMeta` writes, and their checksum. */
+/**
+ * The size of a meta page's content: the page header, the fields that `writeMeta` writes, and their checksum.
+ */
 export const META_BYTES = PAGE_HEADER_BYTES + 64;
 const CHECKSUM_AT = PAGE_HEADER_BYTES + 56;
 
@@ -65,7 +75,8 @@ export function writeMeta(page: Buffer, id: number, meta: Meta): void {
   at = page.writeUInt32LE(VERSION, at);
   at = page.writeUInt32LE(meta.pageBytes, at);
   at = page.writeUInt32LE(0, at);
-  // Write the root bucket's page ID and sequence number. The sequence number is 0, because etcd does not use it.
+  // Write the root bucket's page ID and sequence number. The sequence number is 0, because etcd does not use
+  // it.
   at = page.writeBigUInt64LE(BigInt(meta.root), at);
   at = page.writeBigUInt64LE(0n, at);
   at = page.writeBigUInt64LE(meta.freelist, at);

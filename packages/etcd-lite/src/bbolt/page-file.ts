@@ -47,7 +47,10 @@ export class PageFile {
     this.meta = meta;
   }
 
-  /** Opens a bbolt file. `size` is the length of the database within the file. Throws `DatabaseDamagedError` if the file is corrupt. */
+  /**
+   * Opens a bbolt file. `size` is the length of the database within the file. Throws `DatabaseDamagedError`
+   * if the file is corrupt.
+   */
   static async open(file: DiskFile, path: string, size: number): Promise<PageFile> {
     const meta = await newestMeta(file, path);
     const { pageBytes, pageCount, root } = meta;
@@ -66,8 +69,8 @@ export class PageFile {
   }
 
   /**
-   * Reads a branch or leaf page that page `parent` refers to. `seen` holds the pages read so far. Reaching a page twice means that the file
-   * is damaged, and rejecting it guarantees that the traversal terminates.
+   * Reads a branch or leaf page that page `parent` refers to. `seen` holds the pages read so far. Reaching a
+   * page twice means that the file is damaged, and rejecting it guarantees that the traversal terminates.
    */
   async read(id: number, parent: number, seen: Set<number>): Promise<PageRead> {
     const { pageBytes, pageCount } = this.meta;
@@ -109,8 +112,9 @@ export class PageFile {
 }
 
 /**
- * Returns the newest valid meta page. The offset of the second meta page depends on the page size, which is stored only in the meta pages.
- * If the first meta page is corrupt, all possible page sizes are therefore tried.
+ * Returns the newest valid meta page. The offset of the second meta page depends on the page size, which is
+ * stored only in the meta pages. If the first meta page is corrupt, all possible page sizes are therefore
+ * tried.
  */
 async function newestMeta(file: DiskFile, path: string): Promise<Meta> {
   const first = decodeMeta(asBuffer(await file.read(0, META_BYTES)));

@@ -20,7 +20,10 @@ export interface DatabaseEntry {
 /** The entries of one leaf page. */
 export interface DatabaseLeaf {
   readonly entries: readonly DatabaseEntry[];
-  /** Creates the error that reports the entry at index `at` as damaged. The error includes the entry's location in the file. */
+  /**
+   * Creates the error that reports the entry at index `at` as damaged. The error includes the entry's
+   * location in the file.
+   */
   damaged(at: number, why: string): DatabaseDamagedError;
   /** Decodes entry `at`. If `decode` throws, the entry is reported as damaged. */
   decode<T>(at: number, decode: () => T): T;
@@ -32,10 +35,16 @@ interface Element extends DatabaseEntry {
   readonly child: number;
 }
 
-/** The location of a bucket's root page. If `inline` is set, the root is stored inside the bucket's entry in its parent page. */
+/**
+ * The location of a bucket's root page. If `inline` is set, the root is stored inside the bucket's entry in
+ * its parent page.
+ */
 type BucketRoot = { readonly page: number; readonly inline?: Buffer };
 
-/** The maximum tree depth. Each branch has at least two children, so a deeper tree would need more pages than a file can have. */
+/**
+ * The maximum tree depth. Each branch has at least two children, so a deeper tree would need more pages than
+ * a file can have.
+ */
 const DEPTH_MAX = 48;
 
 /** The key range that the parent page allows for a child page: `from <= key < to`. */
@@ -45,10 +54,11 @@ interface Bounds {
 }
 
 /**
- * Reads a bbolt file bucket by bucket and validates everything that it reads: page numbers, lengths, key order, and that each page has only
- * one parent.
+ * Reads a bbolt file bucket by bucket and validates everything that it reads: page numbers, lengths, key
+ * order, and that each page has only one parent.
  * Invariants
- *   BOLT-1  every entry returned is one that bbolt would read too; anything else throws a `DatabaseDamagedError`
+ *   BOLT-1  every entry returned is one that bbolt would read too; anything else throws a
+ *           `DatabaseDamagedError`
  */
 export class DatabaseReader {
   readonly #pages: PageFile;
@@ -83,7 +93,10 @@ export class DatabaseReader {
     return this.#pages.damaged(this.#pages.meta.root, 0, why);
   }
 
-  /** Yields a bucket's entries in key order, one leaf page at a time. Yields nothing if the bucket does not exist. */
+  /**
+   * Yields a bucket's entries in key order, one leaf page at a time. Yields nothing if the bucket does not
+   * exist.
+   */
   async *leaves(bucket: string): AsyncGenerator<DatabaseLeaf> {
     const root = this.#buckets.get(bucket);
     if (root === undefined) return;
@@ -141,7 +154,10 @@ async function* leaves(
     });
 }
 
-/** Decodes the elements of the page in `bytes`, which is either page `id` or an inline bucket stored in that page. */
+/**
+ * Decodes the elements of the page in `bytes`, which is either page `id` or an inline bucket stored in that
+ * page.
+ */
 function elementsOf(pages: PageFile, id: number, bytes: Buffer, { from, to }: Bounds): Element[] {
   const { type, count } = readPageHeader(bytes);
   if (PAGE_HEADER_BYTES + count * ELEMENT_BYTES > bytes.length)
@@ -153,8 +169,8 @@ function elementsOf(pages: PageFile, id: number, bytes: Buffer, { from, to }: Bo
     const element = type === PAGE_TYPES.leaf ? leafElement(bytes, at) : branchElement(bytes, at);
     if (element === undefined) throw pages.damaged(id, at, `element ${i} extends beyond its page`);
     const { key } = element;
-    // Keys must be in ascending order within a page. The first key must be greater than or equal to the key under which the parent page
-    // refers to this page.
+    // Keys must be in ascending order within a page. The first key must be greater than or equal to the key
+    // under which the parent page refers to this page.
     const order = previous === undefined ? 1 : Buffer.compare(key, previous);
     if (order < 0 || (order === 0 && i > 0) || (to !== undefined && Buffer.compare(key, to) >= 0))
       throw pages.damaged(id, at, `the key of element ${i} is out of order`);

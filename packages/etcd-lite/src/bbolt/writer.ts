@@ -10,8 +10,8 @@ import {
 } from './format.ts';
 
 /**
- * A bucket's entries, in ascending key order. Each entry is accessed twice by index: first for its size, to plan the file's layout, and
- * later for its bytes, to write its page.
+ * A bucket's entries, in ascending key order. Each entry is accessed twice by index: first for its size, to
+ * plan the file's layout, and later for its bytes, to write its page.
  */
 export interface BucketSource {
   readonly name: Uint8Array;
@@ -27,11 +27,14 @@ export interface BucketSource {
 interface Level {
   readonly isLeaf: boolean;
   /**
-   * For each node, the index of its first child. A child is an entry, or a node of the level below. One extra element at the end holds the
-   * total number of children.
+   * For each node, the index of its first child. A child is an entry, or a node of the level below. One extra
+   * element at the end holds the total number of children.
    */
   readonly starts: readonly number[];
-  /** For each node, the id of its first page. One extra element at the end holds the id of the first page after this level. */
+  /**
+   * For each node, the id of its first page. One extra element at the end holds the id of the first page
+   * after this level.
+   */
   readonly pages: readonly number[];
 }
 
@@ -55,13 +58,14 @@ const FREELIST_PAGE = 2;
 /** bbolt's size limit for storing a bucket inline, inside its entry in the root bucket. */
 const INLINE_BYTES_MAX = PAGE_BYTES / 4;
 /**
- * The minimum number of children of a branch page, as in bbolt. With fewer, a tree of large keys would never get narrower towards the root.
+ * The minimum number of children of a branch page, as in bbolt. With fewer, a tree of large keys would never
+ * get narrower towards the root.
  */
 const BRANCH_CHILDREN_MIN = 2;
 
 /**
- * Plans the layout of a file with these buckets, yielding periodically so that other work can run. Memory use depends on the number of
- * pages, not of entries.
+ * Plans the layout of a file with these buckets, yielding periodically so that other work can run. Memory use
+ * depends on the number of pages, not of entries.
  */
 export function* planDatabase(buckets: readonly BucketSource[]): Generator<undefined, Plan> {
   let next = FREELIST_PAGE + 1;
@@ -83,7 +87,10 @@ export function* planDatabase(buckets: readonly BucketSource[]): Generator<undef
   return { trees: [...trees, root], root: root.root, pageCount: next, bytes: next * PAGE_BYTES };
 }
 
-/** Yields the file in chunks of `pieceBytes` (a multiple of the page size), each in its own buffer. The last chunk may be shorter. */
+/**
+ * Yields the file in chunks of `pieceBytes` (a multiple of the page size), each in its own buffer. The last
+ * chunk may be shorter.
+ */
 export function* piecesOf(plan: Plan, pieceBytes: number): Generator<Buffer> {
   let left = plan.bytes;
   let piece = Buffer.alloc(Math.min(pieceBytes, left));
@@ -171,7 +178,10 @@ function* planTree(source: BucketSource, firstPage: number): Generator<undefined
   return { source, levels, root: level.pages[0] ?? 0 };
 }
 
-/** Plans one level of the tree by filling its nodes in order. An entry that is larger than a page is stored in a multi-page node. */
+/**
+ * Plans one level of the tree by filling its nodes in order. An entry that is larger than a page is stored in
+ * a multi-page node.
+ */
 function* planLevel(
   isLeaf: boolean,
   count: number,

@@ -57,7 +57,8 @@ export async function listCheckpoints(disk: Disk, folder: string): Promise<Check
 }
 
 /**
- * How many bytes to write between syncs. With a larger value, data would pile up in the page cache and delay the small writes to the WAL.
+ * How many bytes to write between syncs. With a larger value, data would pile up in the page cache and delay
+ * the small writes to the WAL.
  */
 const SYNCED_AT_ONCE_BYTES = 4 * 1024 * 1024;
 
@@ -127,8 +128,8 @@ export class CheckpointWriter {
 }
 
 /**
- * Reads a checkpoint record by record. Each record gets its own buffer, and its byte fields are slices of that buffer. Throws
- * `CheckpointDamagedError`, also if the end record is missing.
+ * Reads a checkpoint record by record. Each record gets its own buffer, and its byte fields are slices of
+ * that buffer. Throws `CheckpointDamagedError`, also if the end record is missing.
  */
 export async function* readCheckpoint(
   disk: Disk,

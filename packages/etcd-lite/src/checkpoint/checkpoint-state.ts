@@ -13,14 +13,18 @@ import type { StateRecord } from './checkpoint-file.ts';
 
 /** The number of key histories in one batch. The member serves requests between batches. */
 const SLICE_KEYS = 128;
-/** Size of one record: large enough that a restart reads few records, small enough that writing one takes less than a millisecond. */
+/**
+ * Size of one record: large enough that a restart reads few records, small enough that writing one takes less
+ * than a millisecond.
+ */
 const RECORD_BYTES = 256 * 1024;
 
 /**
- * Generates the records of a checkpoint of the current state. The state may keep changing while they are consumed.
+ * Generates the records of a checkpoint of the current state. The state may keep changing while they are
+ * consumed.
  * Invariants
- *   CKPT-1  a checkpoint is the exact state at its index: later versions are omitted, and earlier ones are kept until the checkpoint
- *           has been written
+ *   CKPT-1  a checkpoint is the exact state at its index: later versions are omitted, and earlier ones are
+ *           kept until the checkpoint has been written
  */
 export function stateRecords(
   state: State,
@@ -45,7 +49,8 @@ export function stateRecords(
     remainingTtl,
   }));
   const walk = state.store.walk(SLICE_KEYS);
-  // Start the iteration immediately, so that compaction retains the key versions that this checkpoint has yet to write.
+  // Start the iteration immediately, so that compaction retains the key versions that this checkpoint has yet
+  // to write.
   const first = walk.next();
   return records();
 

@@ -58,7 +58,10 @@ interface Writes {
   readonly deletes: readonly KeyRange[];
 }
 
-/** Collects the writes of one branch, including those of nested transactions. Throws if two of them could write the same key. */
+/**
+ * Collects the writes of one branch, including those of nested transactions. Throws if two of them could
+ * write the same key.
+ */
 function writesOf(ops: readonly RequestOp[]): Writes {
   const puts = new Set<KeyText>();
   const deletes: KeyRange[] = [];
@@ -74,8 +77,8 @@ function writesOf(ops: readonly RequestOp[]): Writes {
     const success = writesOf(requestTxn.success);
     const failure = writesOf(requestTxn.failure);
     const inner = [...success.deletes, ...failure.deletes];
-    // etcd accepts a transaction that puts a key and then deletes it. etcd-lite rejects it, because a key has at most one version per
-    // revision (MVCC-1).
+    // etcd accepts a transaction that puts a key and then deletes it. etcd-lite rejects it, because a key has
+    // at most one version per revision (MVCC-1).
     if ([...puts].some((key) => inner.some((range) => isInRange(range, key))))
       throw new EtcdError('duplicateKey');
     for (const key of success.puts) add(key, false);

@@ -17,7 +17,10 @@ export function holds(source: RangeSource, compare: Compare): boolean {
 type Compared = Pick<KeyValue, 'version' | 'createRevision' | 'modRevision' | 'value' | 'lease'>;
 const ABSENT: Compared = { version: 0, createRevision: 0, modRevision: 0, value: Buffer.alloc(0), lease: 0 };
 
-/** Compares the key's target field with the operand in `compare`. Returns a negative number if the field is smaller. */
+/**
+ * Compares the key's target field with the operand in `compare`. Returns a negative number if the field is
+ * smaller.
+ */
 function orderOf(compare: Compare, kv: Compared): number {
   switch (compare.target) {
     case CompareTarget.VERSION:

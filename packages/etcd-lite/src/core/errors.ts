@@ -1,6 +1,9 @@
 import { RpcError, StatusCode } from '@kubelab/rpc';
 
-/** etcd's errors. The code and the exact text are part of its API, because clients use both to recognize an error. */
+/**
+ * etcd's errors. The code and the exact text are part of its API, because clients use both to recognize an
+ * error.
+ */
 const TABLE = {
   emptyKey: [StatusCode.INVALID_ARGUMENT, 'key is not provided'],
   keyNotFound: [StatusCode.INVALID_ARGUMENT, 'key not found'],
@@ -35,8 +38,8 @@ const TABLE = {
   unhealthy: [StatusCode.UNAVAILABLE, 'unhealthy cluster'],
   memberExists: [StatusCode.FAILED_PRECONDITION, 'member ID already exist'],
   peerUrlExists: [StatusCode.FAILED_PRECONDITION, 'Peer URLs already exists'],
-  // etcd defines a gRPC code for this error but returns UNKNOWN by mistake. Its `toGRPCErrorMap` lists the client's error value instead of
-  // the server's.
+  // etcd defines a gRPC code for this error but returns UNKNOWN by mistake. Its `toGRPCErrorMap` lists the
+  // client's error value instead of the server's.
   notEnoughStarted: [StatusCode.UNKNOWN, 're-configuration failed due to not enough started members'],
   memberBadUrls: [StatusCode.INVALID_ARGUMENT, 'given member URLs are invalid'],
   memberNotFound: [StatusCode.NOT_FOUND, 'member not found'],
@@ -71,7 +74,9 @@ const TABLE = {
 
 export type EtcdErrorName = keyof typeof TABLE;
 
-/** An error with etcd's message. Request checks and `apply` throw it, and the client receives it unchanged. */
+/**
+ * An error with etcd's message. Request checks and `apply` throw it, and the client receives it unchanged.
+ */
 export class EtcdError extends RpcError {
   readonly reason: EtcdErrorName;
   constructor(reason: EtcdErrorName) {

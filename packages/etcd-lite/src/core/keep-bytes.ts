@@ -7,8 +7,9 @@ let chunk = Buffer.alloc(0);
 let used = 0;
 
 /**
- * Copies short-lived bytes, such as log entries, into a shared chunk to avoid an allocation per copy. A chunk is freed once none of its
- * copies is in use. Node's own buffer pool is unsuitable, because it would mix these copies with long-lived data.
+ * Copies short-lived bytes, such as log entries, into a shared chunk to avoid an allocation per copy. A chunk
+ * is freed once none of its copies is in use. Node's own buffer pool is unsuitable, because it would mix
+ * these copies with long-lived data.
  */
 export function keepBytes(bytes: Uint8Array): Uint8Array {
   const { length } = bytes;

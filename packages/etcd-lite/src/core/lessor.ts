@@ -9,14 +9,17 @@ export interface Lease {
   readonly id: LeaseId;
   /** The granted TTL in seconds. */
   readonly ttl: number;
-  /** The remaining seconds at the leader's last checkpoint of this lease; 0 if there was none, in which case the full TTL applies. */
+  /**
+   * The remaining seconds at the leader's last checkpoint of this lease; 0 if there was none, in which case
+   * the full TTL applies.
+   */
   remainingTtl: number;
   readonly keys: Set<KeyText>;
 }
 
 /**
- * The leases as determined by the log: which exist, and which keys are attached to each. The lessor has no clock. The leader
- * notices that a lease has expired (`shell/lease-expiry.ts`) and proposes its revocation.
+ * The leases as determined by the log: which exist, and which keys are attached to each. The lessor has no
+ * clock. The leader notices that a lease has expired (`shell/lease-expiry.ts`) and proposes its revocation.
  * Invariants
  *   LEASE-1  a key is attached to at most one lease: the lease named in the key's latest version
  */
@@ -40,7 +43,10 @@ export class Lessor {
     return lease;
   }
 
-  /** Removes the lease and returns its attached keys. They are sorted, so that every member deletes them in the same order. */
+  /**
+   * Removes the lease and returns its attached keys. They are sorted, so that every member deletes them in
+   * the same order.
+   */
   revoke(id: LeaseId): KeyText[] {
     const lease = this.#leases.get(id);
     if (lease === undefined) throw new EtcdError('leaseNotFound');

@@ -6,11 +6,12 @@ import type { MvccStore } from './mvcc/mvcc-store.ts';
 import type { RangeSource } from './mvcc/range.ts';
 
 /**
- * Returns a function that finds the revision that a transaction in the Raft log created. This saves the store from recording the mapping on
- * every write. Only revisions from `since` onward are found.
+ * Returns a function that finds the revision that a transaction in the Raft log created. This saves the store
+ * from recording the mapping on every write. Only revisions from `since` onward are found.
  *
- * The function supports only Kubernetes-style transactions, whose first comparison checks the revision of the key being written. If several
- * log entries map to the same revision, the first entry created it and the others failed.
+ * The function supports only Kubernetes-style transactions, whose first comparison checks the revision of the
+ * key being written. If several log entries map to the same revision, the first entry created it and the
+ * others failed.
  */
 export function revisionFinder(store: MvccStore, since: number): (txn: TxnRequest) => number | undefined {
   const { log, start } = store.changesSince(Math.max(since, store.compactRevision + 1));

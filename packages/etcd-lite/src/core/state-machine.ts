@@ -30,7 +30,10 @@ import type { KeyVersion } from './mvcc/key-version.ts';
 import { MvccStore } from './mvcc/mvcc-store.ts';
 import { deleteRange, put, txn } from './write.ts';
 
-/** The result of applying a request. `response` is the etcd API response. Its header has only the fields that follow from the Raft log. */
+/**
+ * The result of applying a request. `response` is the etcd API response. Its header has only the fields that
+ * follow from the Raft log.
+ */
 export interface Applied {
   readonly response: Init<object> | undefined;
   readonly error: EtcdError | undefined;
@@ -63,7 +66,10 @@ export class StateMachine {
     return this.state.lessor;
   }
 
-  /** `term` and `index` are those of the log entry. Returns undefined if the request is from another term (SM-3). */
+  /**
+   * `term` and `index` are those of the log entry. Returns undefined if the request is from another term
+   * (SM-3).
+   */
   apply(request: InternalRequest, term: number, index = 0): Applied | undefined {
     if (request.term !== term) return undefined;
     const writes = this.store.begin();
@@ -75,8 +81,8 @@ export class StateMachine {
       return { response, error: undefined, changes: writes.changes };
     } catch (error) {
       assert(!(error instanceof EtcdError) || writes.changes.length === 0, 'SM-1');
-      // Return only an `EtcdError` as the request's result. Any other error is a bug, so rethrow it to crash the process before members can
-      // diverge.
+      // Return only an `EtcdError` as the request's result. Any other error is a bug, so rethrow it to crash
+      // the process before members can diverge.
       if (error instanceof EtcdError) return { response: undefined, error, changes: [] };
       throw error;
     }
@@ -140,7 +146,8 @@ export class StateMachine {
   }
 
   /**
-   * Enforces the active alarms. NOSPACE rejects requests that need space. CORRUPT rejects puts, deletions, transactions and compactions.
+   * Enforces the active alarms. NOSPACE rejects requests that need space. CORRUPT rejects puts, deletions,
+   * transactions and compactions.
    */
   #refuseByAlarm(request: InternalRequest): void {
     if (this.state.alarms.size === 0 || request.alarm !== null) return;
@@ -153,7 +160,10 @@ export class StateMachine {
   }
 }
 
-/** Reports whether the request must be rejected while the store is full. Deletions and compactions are allowed, because they free space. */
+/**
+ * Reports whether the request must be rejected while the store is full. Deletions and compactions are
+ * allowed, because they free space.
+ */
 export function needsSpace({ put, leaseGrant, txn }: Init<InternalRequest>): boolean {
   return isGiven(put) || isGiven(leaseGrant) || (isGiven(txn) && hasPut(txn));
 }

@@ -17,7 +17,8 @@ import { keyRange, keyText } from './mvcc/keys.ts';
 import type { MvccStore, MvccTxn } from './mvcc/mvcc-store.ts';
 import { executeRange, type RangeSource } from './mvcc/range.ts';
 
-// Each function in this file is atomic: it gets a new transaction, validates the whole request first, and cannot fail after that.
+// Each function in this file is atomic: it gets a new transaction, validates the whole request first, and
+// cannot fail after that.
 
 export function put(txn: MvccTxn, lessor: Lessor, request: PutRequest): Init<PutResponse> {
   checkPutAgainst(txn, lessor, request);
@@ -39,14 +40,15 @@ export function deleteRange(
 }
 
 /**
- * Executes a Txn request. First evaluates the comparisons to choose all branches, including those of nested transactions, before anything
- * is written. Then validates and runs the chosen branches.
+ * Executes a Txn request. First evaluates the comparisons to choose all branches, including those of nested
+ * transactions, before anything is written. Then validates and runs the chosen branches.
  */
 export function txn(writes: MvccTxn, lessor: Lessor, request: TxnRequest): Init<TxnResponse> {
   const plan = planTxn(writes, request);
   checkPlan(plan, writes, lessor);
   const response = run(plan, writes, lessor);
-  // As in etcd, only the outermost response gets a header with the revision. The headers of nested responses stay empty.
+  // As in etcd, only the outermost response gets a header with the revision. The headers of nested responses
+  // stay empty.
   return { ...response, header: { revision: writes.revision } };
 }
 

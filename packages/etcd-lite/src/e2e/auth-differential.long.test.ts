@@ -9,8 +9,8 @@ import { type Headers, RawClient, type Service } from '../testing/raw-client.ts'
 import { isInstalled } from '../testing/targets.ts';
 
 /**
- * These tests send the same random sequence of requests to etcd and to etcd-lite. The requests modify users, and read and write keys while
- * logged in as those users.
+ * These tests send the same random sequence of requests to etcd and to etcd-lite. The requests modify users,
+ * and read and write keys while logged in as those users.
  */
 const SEED = Number(process.env['SEED'] ?? 1);
 const REQUESTS = Number(process.env['REQUESTS'] ?? 800);

@@ -14,7 +14,9 @@ for (const target of targets) {
     });
     after(() => store.stop());
 
-    /** Runs etcdctl and returns its stdout and stderr without the JSON log lines, even if the command fails. */
+    /**
+     * Runs etcdctl and returns its stdout and stderr without the JSON log lines, even if the command fails.
+     */
     function etcdctl(args: string, input = ''): Promise<string> {
       const env = { ...process.env, ETCDCTL_API: '3' };
       const endpoint = (store.endpoints[0] ?? '').replace('http://', '');

@@ -149,7 +149,8 @@ for (const { name: target, skip, program } of programs) {
       >;
       assert.deepEqual(Object.keys(claims).sort(), ['exp', 'revision', 'username']);
       assert.equal(claims['username'], 'reader');
-      // The auth revision: it starts at 1, and each of the test's changes to users, roles and permissions increments it.
+      // The auth revision: it starts at 1, and each of the test's changes to users, roles and permissions
+      // increments it.
       assert.equal(claims['revision'], 17);
       assert.ok(Math.abs(Number(claims['exp']) - Date.now() / 1000 - 3600) < 60);
       assert.equal(await client.outcome('KV', 'Range', { key: b('r1') }, { token }), 'OK');

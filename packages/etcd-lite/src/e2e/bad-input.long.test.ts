@@ -110,7 +110,8 @@ for (const target of targets) {
     });
 
     test('a truncated or non-protobuf message returns INTERNAL, as in grpc-go', async () => {
-      // Malformed protobuf, such as a field that declares seven bytes but contains three, and a field with an invalid wire type.
+      // Malformed protobuf, such as a field that declares seven bytes but contains three, and a field with an
+      // invalid wire type.
       for (const bytes of [
         [0x0a, 7, 1, 2, 3],
         [0x0f],

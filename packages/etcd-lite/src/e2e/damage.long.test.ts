@@ -8,7 +8,10 @@ import type { EtcdClient } from '@kubelab/rpc/client';
 import { bytesOf } from '@kubelab/rpc/etcd';
 import { ProcessCluster } from '../testing/processes.ts';
 
-/** A member whose files were damaged while it was down must report the damage and exit, and the advice in its error must work. */
+/**
+ * A member whose files were damaged while it was down must report the damage and exit, and the advice in its
+ * error must work.
+ */
 describe('a follower with damaged files', () => {
   let cluster: ProcessCluster;
   let client: EtcdClient;
@@ -38,8 +41,8 @@ describe('a follower with damaged files', () => {
       .map((name) => join(folder(kind), name));
 
   /**
-   * Flips one bit in the middle of the written data. In a WAL file the bit must be inside a value, because the padding between records is
-   * ignored.
+   * Flips one bit in the middle of the written data. In a WAL file the bit must be inside a value, because
+   * the padding between records is ignored.
    */
   function damage(path: string): void {
     const content = readFileSync(path);

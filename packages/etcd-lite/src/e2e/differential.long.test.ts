@@ -7,7 +7,10 @@ import { bytesOf, prefixEnd, type RangeRequest, type RequestOp, type TxnRequest 
 import { isInRange, type KeyRange, type KeyText, keyRange, keyText } from '../core/mvcc/keys.ts';
 import { BothStores, isRefusal, plain } from '../testing/both.ts';
 
-/** Sends the same random requests to etcd and to etcd-lite. All responses must be completely equal, rejections included. */
+/**
+ * Sends the same random requests to etcd and to etcd-lite. All responses must be completely equal, rejections
+ * included.
+ */
 const SEED = Number(process.env['SEED'] ?? 1);
 const REQUESTS = Number(process.env['REQUESTS'] ?? 1500);
 const { skip } = BothStores;
@@ -26,8 +29,8 @@ test(`${REQUESTS} random requests get the same responses as from etcd (SEED=${SE
   for (let i = 0; i < REQUESTS; i++) {
     const [name, call] = randomRequest(random, revision);
     const [theirs, ours] = await both.outcomes(call);
-    // Skip the comparison if both servers reject a transaction. A transaction can be invalid for several reasons, and etcd releases differ
-    // in which one they report.
+    // Skip the comparison if both servers reject a transaction. A transaction can be invalid for several
+    // reasons, and etcd releases differ in which one they report.
     if (name.startsWith('txn') && isRefusal(ours) && isRefusal(theirs)) continue;
     assert.deepEqual(ours, theirs, `request ${i}: ${name}; replay with SEED=${SEED}`);
     revision = (await both.clients[0].range({ key: bytesOf('x') })).header.revision;
@@ -78,8 +81,8 @@ function randomKeys(random: Random): { key: Uint8Array; rangeEnd?: Uint8Array } 
 }
 
 /**
- * Generates only ranges that have an end, to avoid a known difference. etcd-lite rejects a transaction in which an open-ended deletion
- * overlaps a put, but etcd does not detect the overlap.
+ * Generates only ranges that have an end, to avoid a known difference. etcd-lite rejects a transaction in
+ * which an open-ended deletion overlaps a put, but etcd does not detect the overlap.
  */
 function randomKeysWithEnd(random: Random): ReturnType<typeof randomKeys> {
   for (;;) {
@@ -105,7 +108,8 @@ function randomRange(random: Random, revision: number): Init<RangeRequest> {
     limit: random.int(3) === 0 ? random.int(4) : 0,
     revision: random.int(4) === 0 ? random.int(revision + 2) : 0,
     sortOrder: random.int(4) === 0 ? random.int(3) : 0,
-    // Always sort by key. With any other sort target (value, version or revision), etcd returns ties in an undefined order.
+    // Always sort by key. With any other sort target (value, version or revision), etcd returns ties in an
+    // undefined order.
     sortTarget: 0,
     serializable: random.int(3) === 0,
     keysOnly: random.int(5) === 0,
@@ -145,8 +149,8 @@ function randomTxn(random: Random, revision: number, depth: number): Init<TxnReq
 }
 
 /**
- * Reports whether one nested transaction puts a key and a later nested transaction deletes that key. etcd accepts such a request, but
- * etcd-lite rejects it.
+ * Reports whether one nested transaction puts a key and a later nested transaction deletes that key. etcd
+ * accepts such a request, but etcd-lite rejects it.
  */
 function putsThenDeletes({ success = [], failure = [] }: Init<TxnRequest>): boolean {
   return [success, failure].some((ops) => {

@@ -6,18 +6,22 @@ import { RawClient } from '../testing/raw-client.ts';
 import { isEtcd34, isInstalled } from '../testing/targets.ts';
 
 /**
- * Runs every etcdctl command with its flags against a real etcd and against etcd-lite, in a fixed order. Compares the exit codes,
- * stdout and stderr. Other files test user management, membership changes and a three-member cluster with TLS.
+ * Runs every etcdctl command with its flags against a real etcd and against etcd-lite, in a fixed order.
+ * Compares the exit codes, stdout and stderr. Other files test user management, membership changes and a
+ * three-member cluster with TLS.
  */
 interface Step {
   /**
-   * The etcdctl arguments. `$name` is replaced by a value that an earlier step saved with `keep`. `␣` stands for a space within an
-   * argument.
+   * The etcdctl arguments. `$name` is replaced by a value that an earlier step saved with `keep`. `␣` stands
+   * for a space within an argument.
    */
   readonly words: string;
   readonly input?: string;
   readonly keep?: readonly [name: string, find: RegExp];
-  /** Set if etcd-lite's result is expected to differ from etcd's. Holds etcd-lite's result and the reason for the difference. */
+  /**
+   * Set if etcd-lite's result is expected to differ from etcd's. Holds etcd-lite's result and the reason for
+   * the difference.
+   */
   readonly differs?: { readonly ours: Partial<Said>; readonly because: string };
 }
 
@@ -117,7 +121,9 @@ const DELETE_AND_TXN: readonly Step[] = [
   step('txn extra'),
 ];
 
-/** These steps must run before any lease is granted, because the hash includes lease IDs, which are random. */
+/**
+ * These steps must run before any lease is granted, because the hash includes lease IDs, which are random.
+ */
 const HASHES: readonly Step[] = [
   ...['simple', 'json', 'table', 'fields'].map((form) => step(`endpoint hashkv -w ${form}`)),
   step('endpoint hashkv --cluster'),
@@ -204,7 +210,10 @@ const UPKEEP: readonly Step[] = [
   step('nonsense'),
 ];
 
-/** Commands whose endpoint starts with `http://`. For such an endpoint, etcdctl 3.4 sends the whole URL as the server name. */
+/**
+ * Commands whose endpoint starts with `http://`. For such an endpoint, etcdctl 3.4 sends the whole URL as the
+ * server name.
+ */
 const URLS: readonly Step[] = [
   'put u 1',
   'get u',

@@ -5,7 +5,10 @@ import type { EtcdClient } from '@kubelab/rpc/client';
 import { bytesOf, prefixEnd, textOf } from '@kubelab/rpc/etcd';
 import { ProcessCluster } from '../testing/processes.ts';
 
-/** The maximum time from the leader's failure to the next successful write. This is etcd-lite's most important property. */
+/**
+ * The maximum time from the leader's failure to the next successful write. This is etcd-lite's most important
+ * property.
+ */
 const RESUME_MS_MAX = 2000;
 
 describe('failover in a cluster of three processes', () => {
@@ -179,7 +182,8 @@ test('a member that is paused at startup joins once it resumes, and writes then 
   cluster.signal('etcd-3', 'SIGCONT');
   await whole;
   await cluster.end(leader, 'SIGKILL');
-  // The client does not repeat a write that it has sent to the killed member before noticing the closed connection.
+  // The client does not repeat a write that it has sent to the killed member before noticing the closed
+  // connection.
   const put = () => client.put({ key: bytesOf('f'), value: bytesOf('with it') });
   await put().catch(put);
 });
@@ -195,7 +199,10 @@ interface Writer {
 const writers: Writer[] = [];
 const FAILED_PAUSE_MS = 5;
 
-/** Writes increasing numbers to etcd, with several writes in flight at a time. A write that fails may still have been applied. */
+/**
+ * Writes increasing numbers to etcd, with several writes in flight at a time. A write that fails may still
+ * have been applied.
+ */
 function startWriter(client: EtcdClient, prefix: string): Writer {
   const acknowledged: number[] = [];
   let next = 0;

@@ -6,7 +6,10 @@ import { isEtcd34, targets } from '../testing/targets.ts';
 
 const FOO = '"key":"Zm9v"';
 
-/** The path and body of each request. The requests are sent in this order, both to the installed etcd and to etcd-lite. */
+/**
+ * The path and body of each request. The requests are sent in this order, both to the installed etcd and to
+ * etcd-lite.
+ */
 const REQUESTS: readonly (readonly [path: string, body: string])[] = [
   ['kv/range', `{${FOO}}`],
   ['kv/put', `{${FOO},"value":"YmFy"}`],
@@ -84,8 +87,8 @@ const REQUESTS: readonly (readonly [path: string, body: string])[] = [
 ];
 
 /**
- * Request bodies that etcd 3.5 parses differently from etcd 3.4 and etcd-lite. Version 3.5 uses another JSON library, which accepts base64
- * without padding, ignores unknown enum names, and rejects null.
+ * Request bodies that etcd 3.5 parses differently from etcd 3.4 and etcd-lite. Version 3.5 uses another JSON
+ * library, which accepts base64 without padding, ignores unknown enum names, and rejects null.
  */
 const READ_OTHERWISE = new Set(['null', '{"key":"Zg"}', `{${FOO},"sort_order":"FOO"}`]);
 
@@ -106,8 +109,8 @@ async function post(store: TestStore, path: string, body: string, init: RequestI
 }
 
 /**
- * Normalizes a response for comparison, ignoring whitespace. In etcd 3.5, errors from the JSON library have different messages and fewer
- * fields.
+ * Normalizes a response for comparison, ignoring whitespace. In etcd 3.5, errors from the JSON library have
+ * different messages and fewer fields.
  */
 function meaningOf({ status, body }: Answer): unknown {
   if (status === 200)

@@ -91,7 +91,8 @@ describe('HashKV on etcd and etcd-lite after the same writes', {
     const last = must(first).header.revision;
     for (const revision of revisionsFrom(Math.floor(last / 3), last, 4)) {
       await both((client) => client.compact({ revision, physical: true }));
-      // Skip the compacted revision itself, because etcd versions before 3.4.27 and 3.5.10 reject a HashKV request for it.
+      // Skip the compacted revision itself, because etcd versions before 3.4.27 and 3.5.10 reject a HashKV
+      // request for it.
       await compare([0, ...(revision < last ? revisionsFrom(revision + 1, last, 12) : [])]);
     }
   });

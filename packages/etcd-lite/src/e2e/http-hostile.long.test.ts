@@ -17,7 +17,10 @@ suite('malformed and hostile HTTP requests', () => {
   });
   after(() => store.stop());
 
-  /** Sends a raw request and returns the response status, or a description of the failure if there is no response. */
+  /**
+   * Sends a raw request and returns the response status, or a description of the failure if there is no
+   * response.
+   */
   function send(raw: string | Buffer): Promise<string> {
     return new Promise((resolve, reject) => {
       const socket = connect(port, '127.0.0.1', () => socket.write(raw));

@@ -1,4 +1,7 @@
-/** Tests calls that are rejected before they reach a service. etcd and etcd-lite must return the same status and message. */
+/**
+ * Tests calls that are rejected before they reach a service. etcd and etcd-lite must return the same status
+ * and message.
+ */
 import assert from 'node:assert/strict';
 import { type ClientHttp2Session, constants } from 'node:http2';
 import { connect } from 'node:net';

@@ -9,9 +9,10 @@ const PROGRAMS: readonly Program[] = [['etcd'], [process.execPath, MAIN]];
 const EXISTING = '--initial-cluster-state=existing';
 
 /**
- * Normalizes etcdctl's output for comparison. Sorts the members, because their ids are partly random. Masks the ports and memory addresses
- * that newer etcdctl versions print in warnings. Drops the retry warnings about learners, because they depend on the server. Only etcd 3.4
- * rejects a request to a learner with a code that causes these retries. Later releases and etcd-lite do not.
+ * Normalizes etcdctl's output for comparison. Sorts the members, because their ids are partly random. Masks
+ * the ports and memory addresses that newer etcdctl versions print in warnings. Drops the retry warnings
+ * about learners, because they depend on the server. Only etcd 3.4 rejects a request to a learner with a code
+ * that causes these retries. Later releases and etcd-lite do not.
  */
 function comparable(text: string): string {
   const lines = text
@@ -30,7 +31,10 @@ function answerLines(text: string): string[] {
   return text.split(/\n+/).filter((line) => line !== '' && !line.startsWith('{"level":"warn"'));
 }
 
-/** Adds members to a cluster one by one, and returns etcdctl's output for each step. `program` selects etcd or etcd-lite. */
+/**
+ * Adds members to a cluster one by one, and returns etcdctl's output for each step. `program` selects etcd or
+ * etcd-lite.
+ */
 async function story(program: Program): Promise<string[]> {
   const cluster = await GrowingCluster.create(program);
   const told: string[] = [];
@@ -110,8 +114,8 @@ describe('a cluster that grows and shrinks', { concurrency: 2 }, () => {
       after(() => cluster.stop());
 
       /**
-       * Adds a member, retrying until the cluster accepts it. etcd rejects the request until the existing members have been connected to
-       * each other for a few seconds.
+       * Adds a member, retrying until the cluster accepts it. etcd rejects the request until the existing
+       * members have been connected to each other for a few seconds.
        */
       async function grow(name: string, existing: readonly string[]): Promise<void> {
         const peer = `--peer-urls=${cluster.member(name).peer}`;

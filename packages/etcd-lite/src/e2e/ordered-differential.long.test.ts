@@ -7,8 +7,8 @@ import { bytesOf, type RangeRequest, SortOrder, SortTarget } from '@kubelab/rpc/
 import { BothStores } from '../testing/both.ts';
 
 /**
- * Compares etcd-lite with etcd on range requests that sort by each field, with limits and filters. `differential.long.test.ts` cannot test
- * these, because its data has no unique sort order.
+ * Compares etcd-lite with etcd on range requests that sort by each field, with limits and filters.
+ * `differential.long.test.ts` cannot test these, because its data has no unique sort order.
  *
  * Also compares leases. Their remaining TTLs only have to match approximately.
  */
@@ -32,8 +32,8 @@ describe('responses match those of etcd', { skip }, () => {
   }
 
   test(`${RANGES} sorted, limited and filtered ranges return the same results as in etcd (SEED=${SEED})`, async () => {
-    // Write the keys so that no two have the same version, revisions or value. Sorting by each of these fields then gives a different
-    // order.
+    // Write the keys so that no two have the same version, revisions or value. Sorting by each of these
+    // fields then gives a different order.
     const order = [7, 2, 9, 0, 11, 4, 1, 8, 3, 10, 5, 6];
     for (const client of both.clients) {
       for (const n of order) await client.put({ key: b(`k${n}`), value: b(`v${(n * 7) % KEYS}`) });
@@ -110,7 +110,9 @@ function randomRange(random: Random, revision: number): Init<RangeRequest> {
   };
 }
 
-/** Normalizes a lease response, because the remaining TTL may differ by a second and the keys are unordered. */
+/**
+ * Normalizes a lease response, because the remaining TTL may differ by a second and the keys are unordered.
+ */
 function withoutSeconds(answer: unknown): unknown {
   if (typeof answer !== 'object' || answer === null || !('TTL' in answer) || !('grantedTTL' in answer))
     return answer;

@@ -7,7 +7,10 @@ import { EtcdClient } from '@kubelab/rpc/client';
 import { endProcess, freePort, type TestStore } from '@kubelab/rpc/testing';
 import { isInstalled, targets } from '../testing/targets.ts';
 
-/** The two proxies that ship with etcd. They connect to etcd-lite as clients and hold watches and leases on behalf of other clients. */
+/**
+ * The two proxies that ship with etcd. They connect to etcd-lite as clients and hold watches and leases on
+ * behalf of other clients.
+ */
 const PROXIES = ['grpc-proxy', 'gateway'] as const;
 
 for (const proxy of PROXIES) {

@@ -11,8 +11,8 @@ interface Case {
   readonly rpc: string;
   readonly request: object;
   /**
-   * Set if etcd-lite deliberately responds differently from etcd 3.4. It holds etcd-lite's response and the reason for the difference.
-   * Later etcd releases may respond as etcd-lite does.
+   * Set if etcd-lite deliberately responds differently from etcd 3.4. It holds etcd-lite's response and the
+   * reason for the difference. Later etcd releases may respond as etcd-lite does.
    */
   readonly ours?: { readonly answer: Refusal | 'ok'; readonly because: string };
 }
@@ -36,7 +36,10 @@ const txn = (name: string, success: object[], more: object = {}): Case =>
 const FUTURE = 1_000_000;
 const INVALID_ARGUMENT = 3;
 
-/** Each request is invalid in a different way. The store holds several versions of the key `a`, and the oldest ones have been compacted. */
+/**
+ * Each request is invalid in a different way. The store holds several versions of the key `a`, and the oldest
+ * ones have been compacted.
+ */
 const CASES: readonly Case[] = [
   kv('put without a key', 'Put', { value: b('x') }),
   kv('put with both a value and ignoreValue', 'Put', { key, value: b('x'), ignoreValue: true }),

@@ -22,7 +22,10 @@ const skip = !isInstalled('etcd') || !isInstalled('etcdctl') ? 'no etcd here' : 
 
 describe('tools for snapshots', { skip }, () => {
   let folder: string;
-  /** A snapshot file of an etcd-lite store, with that store's contents and revision. The tests do not modify the file. */
+  /**
+   * A snapshot file of an etcd-lite store, with that store's contents and revision. The tests do not modify
+   * the file.
+   */
   let saved: { readonly file: string; readonly contents: object; readonly revision: number };
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'etcd-restore-'));
@@ -94,7 +97,8 @@ describe('tools for snapshots', { skip }, () => {
       const restored = await ProcessCluster.startWith(size, {
         program: PROGRAMS['etcd-lite'].serve,
         async prepare(given) {
-          // For a single-member cluster, pass only `--data-dir` to the restore command, as the Kubernetes documentation does.
+          // For a single-member cluster, pass only `--data-dir` to the restore command, as the Kubernetes
+          // documentation does.
           const wanted = size === 1 ? /^--data-dir/ : /^--(data-dir|name|initial-)/;
           await output(
             [tool, 'snapshot', 'restore'],

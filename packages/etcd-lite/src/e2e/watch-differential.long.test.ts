@@ -14,7 +14,10 @@ import {
 } from '@kubelab/rpc/etcd';
 import { BothStores, plain } from '../testing/both.ts';
 
-/** Runs the same watches and writes against etcd and etcd-lite. Each watch must receive the same events in the same order. */
+/**
+ * Runs the same watches and writes against etcd and etcd-lite. Each watch must receive the same events in the
+ * same order.
+ */
 const b = bytesOf;
 const SEED = Number(process.env['SEED'] ?? 1);
 const WRITES = Number(process.env['REQUESTS'] ?? 400);
@@ -90,8 +93,9 @@ describe('watches receive the same responses from etcd-lite as from etcd', { ski
   }
 
   /**
-   * Waits until both streams have delivered everything up to the revision. Only etcd-lite's progress notifications are reliable for this:
-   * etcd 3.4 sends them too early (etcd issue 15220), and 3.5 sends none once a compaction has cancelled a watch on the stream.
+   * Waits until both streams have delivered everything up to the revision. Only etcd-lite's progress
+   * notifications are reliable for this: etcd 3.4 sends them too early (etcd issue 15220), and 3.5 sends none
+   * once a compaction has cancelled a watch on the stream.
    */
   async function allTold(revision: number, ids: readonly number[]): Promise<void> {
     await eventually('progress', () => {
@@ -115,8 +119,9 @@ describe('watches receive the same responses from etcd-lite as from etcd', { ski
     const ids: number[] = [];
     let latestStart = 0;
     /**
-     * Writes filler values until the store reaches the start revision of every watch, then waits for all events. The filler is needed
-     * because this wait relies on a progress notification. The server sends none while any watch on the stream starts at a future revision.
+     * Writes filler values until the store reaches the start revision of every watch, then waits for all
+     * events. The filler is needed because this wait relies on a progress notification. The server sends none
+     * while any watch on the stream starts at a future revision.
      */
     const settle = async (asked: readonly number[]): Promise<void> => {
       while (revision < latestStart)
@@ -132,7 +137,8 @@ describe('watches receive the same responses from etcd-lite as from etcd', { ski
         await sendBoth({ createRequest: { ...watch, watchId: id } });
       }
       if (i % 97 === 96) {
-        // Wait for all events before compacting, because etcd sends pending events to lagging watches only every 100 ms.
+        // Wait for all events before compacting, because etcd sends pending events to lagging watches only
+        // every 100 ms.
         await settle(ids);
         compacted = revision - 20;
         await writeBoth((client) => client.compact({ revision: compacted }));
@@ -215,8 +221,8 @@ describe('watches receive the same responses from etcd-lite as from etcd', { ski
 });
 
 /**
- * Returns the fields of a `created` or `canceled` response that clients use. The value of `compactRevision` is omitted: etcd notices a
- * compaction later than etcd-lite, and may report a newer one by then.
+ * Returns the fields of a `created` or `canceled` response that clients use. The value of `compactRevision`
+ * is omitted: etcd notices a compaction later than etcd-lite, and may report a newer one by then.
  */
 function announcement(response: WatchResponse): unknown {
   const { watchId, created, canceled, cancelReason, compactRevision } = response;

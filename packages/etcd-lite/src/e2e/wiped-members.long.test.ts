@@ -57,7 +57,8 @@ describe('members that lost their data', { skip: !isInstalled('etcdctl') && 'no 
     ledger = new Ledger(cluster, 'm1', 'm2');
     await cluster.end('m3');
     await ledger.waitForWrites();
-    // m3 has now missed acknowledged writes. After m1 is wiped below, m3 must not be able to become the leader with m1's vote.
+    // m3 has now missed acknowledged writes. After m1 is wiped below, m3 must not be able to become the
+    // leader with m1's vote.
     await cluster.end('m2');
     await ledger.stop();
     await cluster.wipe('m1');

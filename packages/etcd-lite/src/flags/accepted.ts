@@ -1,8 +1,8 @@
 import type { FlagSpec, FlagSpecs, FlagType } from '@kubelab/component-base';
 
 /**
- * The reasons why some etcd flags have no effect in etcd-lite. These flags are accepted so that scripts keep working, and the reason is
- * logged at startup.
+ * The reasons why some etcd flags have no effect in etcd-lite. These flags are accepted so that scripts keep
+ * working, and the reason is logged at startup.
  */
 const REASONS = {
   bbolt: 'the running store uses no bbolt file',

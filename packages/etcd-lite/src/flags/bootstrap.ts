@@ -11,8 +11,8 @@ export type Resolve = (host: string) => Promise<string>;
 const resolveByDns: Resolve = async (host) => (await lookup(host)).address;
 
 /**
- * Checks that a bootstrapping member's advertised peer URLs match its URLs in --initial-cluster, like etcd's `VerifyBootstrap`. A host name
- * matches the address that it resolves to. @throws ConfigError
+ * Checks that a bootstrapping member's advertised peer URLs match its URLs in --initial-cluster, like etcd's
+ * `VerifyBootstrap`. A host name matches the address that it resolves to. @throws ConfigError
  */
 export async function checkBootstrap(
   flags: Pick<EtcdFlags, 'name' | 'initial-advertise-peer-urls'>,
@@ -33,8 +33,8 @@ export async function checkBootstrap(
 }
 
 /**
- * Describes how a member's advertised peer URLs differ from those in --initial-cluster. This is etcd's `advertiseMatchesCluster`, without
- * DNS lookups.
+ * Describes how a member's advertised peer URLs differ from those in --initial-cluster. This is etcd's
+ * `advertiseMatchesCluster`, without DNS lookups.
  */
 export function advertisingProblem(
   name: string,

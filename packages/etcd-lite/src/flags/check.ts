@@ -10,7 +10,8 @@ const ELECTION_MS_MAX = 50_000;
 const LOG_LEVELS = ['debug', 'info', 'warn', 'error', 'dpanic', 'panic', 'fatal'];
 
 /**
- * Rejects flag values that are individually valid but inconsistent, with the same check order and messages as etcd's `Config.Validate`.
+ * Rejects flag values that are individually valid but inconsistent, with the same check order and messages as
+ * etcd's `Config.Validate`.
  * @throws ConfigError
  */
 export function checkFlags(flags: EtcdFlags): void {
@@ -93,8 +94,8 @@ export type AutoCompaction =
   | { readonly mode: 'revision'; readonly retention: number };
 
 /**
- * Parses the `--auto-compaction-*` flags. Returns undefined if auto-compaction is disabled. A number without a unit means hours in periodic
- * mode, and revisions in revision mode. @throws Error
+ * Parses the `--auto-compaction-*` flags. Returns undefined if auto-compaction is disabled. A number without
+ * a unit means hours in periodic mode, and revisions in revision mode. @throws Error
  */
 export function autoCompactionOf(
   flags: Pick<EtcdFlags, 'auto-compaction-mode' | 'auto-compaction-retention'>,

@@ -26,8 +26,9 @@ const SECTIONS: Readonly<
 };
 
 /**
- * Reads etcd's YAML configuration file. Its keys are flag names, and the TLS settings are in two nested sections. A duration is a number of
- * nanoseconds (Go's JSON form). etcd-lite also accepts a duration with a unit, as on the command line. @throws ConfigError
+ * Reads etcd's YAML configuration file. Its keys are flag names, and the TLS settings are in two nested
+ * sections. A duration is a number of nanoseconds (Go's JSON form). etcd-lite also accepts a duration with a
+ * unit, as on the command line. @throws ConfigError
  */
 export async function readConfigFile(
   specs: FlagSpecs,
@@ -76,7 +77,10 @@ function* flatten(path: string, content: object): Generator<[string, unknown]> {
   }
 }
 
-/** Converts a value from the configuration file to flag text. @throws Error if the value does not have the flag's type */
+/**
+ * Converts a value from the configuration file to flag text. @throws Error if the value does not have the
+ * flag's type
+ */
 function textOf(spec: FlagSpec, value: unknown): string {
   if (Array.isArray(value)) {
     if (spec.type !== 'list') throw new Error('must not be a list');

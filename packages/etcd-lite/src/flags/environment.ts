@@ -11,8 +11,8 @@ export function variableOf(flag: string): string {
 }
 
 /**
- * Reads the flags in `ETCD_…` variables, as etcd's `SetFlagsFromEnv` does. An empty variable is ignored, an unknown one causes a warning,
- * and one whose flag is also set is rejected as ambiguous.
+ * Reads the flags in `ETCD_…` variables, as etcd's `SetFlagsFromEnv` does. An empty variable is ignored, an
+ * unknown one causes a warning, and one whose flag is also set is rejected as ambiguous.
  * @throws ConfigError
  */
 export function readEnvironment(

@@ -27,8 +27,9 @@ const CHOICES: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Parses the command line like Go's `flag` package, with the same error messages. A flag is written as `-name value` or `--name=value`, but
- * a boolean flag takes a value only after `=`. If a flag is repeated, the last value wins.
+ * Parses the command line like Go's `flag` package, with the same error messages. A flag is written as
+ * `-name value` or `--name=value`, but a boolean flag takes a value only after `=`. If a flag is repeated,
+ * the last value wins.
  *
  * @throws UsageError
  */
@@ -102,7 +103,8 @@ function requireKnown(specs: FlagSpecs, name: string): FlagSpec {
 }
 
 /**
- * Creates the error for an argument that is not a flag. etcd only detects this after parsing the flags, and exits with code 1 instead of 2.
+ * Creates the error for an argument that is not a flag. etcd only detects this after parsing the flags, and
+ * exits with code 1 instead of 2.
  */
 function notAFlag(word: string): UsageError {
   return new UsageError(`'${word}' is not a valid flag`);

@@ -17,8 +17,8 @@ export { type EtcdFlags } from './check.ts';
 export const SUMMARY = "A replicated key-value store that speaks etcd's v3 API.";
 
 /**
- * Reads etcd's configuration (Go-style flags, `ETCD_…` variables, `--config-file`) and returns normalized flags, or the help or version
- * text.
+ * Reads etcd's configuration (Go-style flags, `ETCD_…` variables, `--config-file`) and returns normalized
+ * flags, or the help or version text.
  */
 export async function readEtcdArguments(
   argv: readonly string[],

@@ -48,9 +48,10 @@ const ALIAS_SPECS: FlagSpecs = Object.fromEntries(
 const ALL: FlagSpecs = { ...ETCD, ...OWN, ...acceptedFlags, ...ALIAS_SPECS, ...REFUSED_SPECS };
 
 /**
- * Reads the settings as etcd does: from the configuration file if there is one, and otherwise from the command line and `ETCD_…` variables.
- * Derives defaults, such as `--initial-cluster` from the member name, and checks that the settings are consistent. @throws UsageError for
- * invalid flags, ConfigError for inconsistent settings
+ * Reads the settings as etcd does: from the configuration file if there is one, and otherwise from the
+ * command line and `ETCD_…` variables. Derives defaults, such as `--initial-cluster` from the member name,
+ * and checks that the settings are consistent. @throws UsageError for invalid flags, ConfigError for
+ * inconsistent settings
  */
 export async function readSettings({ argv, env, readFile }: Sources): Promise<Settings> {
   if (argv.some((word) => /^--?(h|help)$/.test(word))) return { kind: 'help' };
@@ -93,8 +94,8 @@ export async function readSettings({ argv, env, readFile }: Sources): Promise<Se
 function fromWords(fromArgv: Given, env: Environment): { given: Given; notices: readonly Notice[] } {
   const { given: fromEnv, notices } = readEnvironment(ALL, env, fromArgv);
   const given = new Map([...fromEnv, ...fromArgv]);
-  // If only `--listen-client-urls` is set, clear the default `--advertise-client-urls`. Otherwise the member would advertise a port that it
-  // does not listen on.
+  // If only `--listen-client-urls` is set, clear the default `--advertise-client-urls`. Otherwise the member
+  // would advertise a port that it does not listen on.
   if (given.has('listen-client-urls') && !given.has('advertise-client-urls'))
     given.set('advertise-client-urls', '');
   return { given, notices };

@@ -15,7 +15,10 @@ export function isUrlFlag(name: string): boolean {
   return Object.hasOwn(URL_FLAGS, name);
 }
 
-/** Parses `a,b` as etcd does for URL flags (`types.NewURLs`): trimmed and sorted. @throws Error with etcd's message for an invalid URL */
+/**
+ * Parses `a,b` as etcd does for URL flags (`types.NewURLs`): trimmed and sorted. @throws Error with etcd's
+ * message for an invalid URL
+ */
 export function readUrls(name: string, text: string): string[] {
   if (text === '' || (text === '*' && URL_FLAGS[name]?.star === true)) return text === '' ? [] : ['*'];
   const urls = text.split(',').map((each) => each.trim());

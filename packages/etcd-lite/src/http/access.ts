@@ -8,8 +8,9 @@ export interface AccessOptions {
 }
 
 /**
- * Wraps a handler with access rules for browsers, like etcd's access controller. With a whitelist, non-TLS requests must have a whitelisted
- * `Host` header, which prevents DNS rebinding. Responses to allowed origins include the CORS headers.
+ * Wraps a handler with access rules for browsers, like etcd's access controller. With a whitelist, non-TLS
+ * requests must have a whitelisted `Host` header, which prevents DNS rebinding. Responses to allowed origins
+ * include the CORS headers.
  */
 export function withAccess({ cors, hosts }: AccessOptions, handler: HttpHandler): HttpHandler {
   const anyHost = hosts.length === 0 || hosts.includes('*');

@@ -45,8 +45,8 @@ export class CallCounts {
   }
 
   /**
-   * Counts a sent message and returns it. `prefixBytes` is the size of the gRPC prefix (flag and length), if the message already includes
-   * the prefix.
+   * Counts a sent message and returns it. `prefixBytes` is the size of the gRPC prefix (flag and length), if
+   * the message already includes the prefix.
    */
   sends<T extends Uint8Array>(message: T, prefixBytes = 0): T {
     this.sent++;

@@ -51,8 +51,9 @@ export class HealthCounts {
 }
 
 /**
- * Serves `/health` as etcd 3.5 does. By default, it reports the cluster's health as seen by this member. With `?serializable=true`, it
- * reports only this member's health. With `?exclude=NOSPACE`, it ignores the NOSPACE alarm.
+ * Serves `/health` as etcd 3.5 does. By default, it reports the cluster's health as seen by this member. With
+ * `?serializable=true`, it reports only this member's health. With `?exclude=NOSPACE`, it ignores the NOSPACE
+ * alarm.
  */
 export function healthHandler(member: Probed, counts: HealthCounts): HttpHandler {
   return onlyGet(async (request) => {
@@ -106,7 +107,10 @@ const CHECKS: Readonly<Record<'livez' | 'readyz', Readonly<Record<string, Check>
   },
 };
 
-/** Returns the paths and handlers for `/livez` (the process does not need a restart) and `/readyz` (the member can serve requests). */
+/**
+ * Returns the paths and handlers for `/livez` (the process does not need a restart) and `/readyz` (the member
+ * can serve requests).
+ */
 export function checkHandlers(
   member: Probed,
   counts: HealthCounts,

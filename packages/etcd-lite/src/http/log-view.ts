@@ -12,8 +12,8 @@ const KEYS_MAX = 10;
 /** The maximum number of log entries to search, because the search blocks other requests. */
 const SEARCHED_ENTRIES_MAX = 10_000;
 /**
- * A safety margin for the log search. Not every entry creates a revision, so finding N revisions searches up to 2 × N + `SPARE_ENTRIES`
- * entries.
+ * A safety margin for the log search. Not every entry creates a revision, so finding N revisions searches up
+ * to 2 × N + `SPARE_ENTRIES` entries.
  */
 const SPARE_ENTRIES = 500;
 const SEARCHED_DISK_BYTES_MAX = 24 * 1024 * 1024;
@@ -21,8 +21,9 @@ const SEARCHED_DISK_BYTES_MAX = 24 * 1024 * 1024;
 type Viewed = Pick<Member, 'raft' | 'machine' | 'applied' | 'parts'>;
 
 /**
- * `GET /debug/raft` shows this member's Raft state and its latest log entries, with operations and keys but never values. Like etcd's other
- * `/debug/` paths, it is meant for people. With `?since=REVISION`, it also reports which entry created each revision since then.
+ * `GET /debug/raft` shows this member's Raft state and its latest log entries, with operations and keys but
+ * never values. Like etcd's other `/debug/` paths, it is meant for people. With `?since=REVISION`, it also
+ * reports which entry created each revision since then.
  */
 export function logViewHandler(member: Viewed): HttpHandler {
   const { raft } = member;
@@ -50,8 +51,8 @@ export function logViewHandler(member: Viewed): HttpHandler {
 }
 
 /**
- * Maps each revision to the `[index, term]` of the log entry that created it. Omits revisions that are compacted or whose entries are no
- * longer in the log.
+ * Maps each revision to the `[index, term]` of the log entry that created it. Omits revisions that are
+ * compacted or whose entries are no longer in the log.
  */
 export async function entriesOfRevisions(
   member: Viewed,
@@ -63,15 +64,16 @@ export async function entriesOfRevisions(
   for (const { index, term, data } of entries) {
     if (index > member.applied || data.length === 0) continue;
     const request = internalRequestCodec.decode(data);
-    const revision = request.txn === null || request.term !== term ? undefined : revisionOf(request.txn); // SM-3
+    // SM-3
+    const revision = request.txn === null || request.term !== term ? undefined : revisionOf(request.txn);
     if (revision !== undefined) found[revision] ??= [index, term];
   }
   return found;
 }
 
 /**
- * Returns the log entries that contain requests, oldest first, going back far enough to cover revision `since`. Older entries may be read
- * from disk.
+ * Returns the log entries that contain requests, oldest first, going back far enough to cover revision
+ * `since`. Older entries may be read from disk.
  */
 async function entriesSince({ raft, machine, applied, parts: { wal } }: Viewed, since: number) {
   const count = Math.min(2 * (machine.store.revision - since) + SPARE_ENTRIES, SEARCHED_ENTRIES_MAX);
@@ -103,8 +105,8 @@ export function describeEntry({ index, term, type, data }: Entry): EntryView {
 }
 
 /**
- * Returns a request's operation and keys. Kubernetes writes with transactions that compare the key's revision, and a comparison with 0
- * indicates a create.
+ * Returns a request's operation and keys. Kubernetes writes with transactions that compare the key's
+ * revision, and a comparison with 0 indicates a create.
  */
 function describe(request: InternalRequest): {
   readonly operation: string;

@@ -24,7 +24,9 @@ export interface HttpResponse {
 
 export type HttpHandler = (request: HttpRequest) => Promise<HttpResponse> | HttpResponse;
 
-/** Builds a response like Go's `http.Error`: one line of plain text, with `X-Content-Type-Options: nosniff`. */
+/**
+ * Builds a response like Go's `http.Error`: one line of plain text, with `X-Content-Type-Options: nosniff`.
+ */
 export function plainText(status: number, text: string): HttpResponse {
   return {
     status,

@@ -12,7 +12,10 @@ const KINDS = ['unary', 'serverStream', 'bidi'] as const;
 /** Size of the flag and the length before each gRPC message. */
 const PREFIX_BYTES = 5;
 
-/** All RPCs of a member by path (`/etcdserverpb.KV/Range`), with counters. They are served by the gRPC server and by HTTP. */
+/**
+ * All RPCs of a member by path (`/etcdserverpb.KV/Range`), with counters. They are served by the gRPC server
+ * and by HTTP.
+ */
 export class RpcTable implements Pick<GrpcServer, 'addService'> {
   readonly counts = new Map<string, CallCounts>();
   /** The registry for durations, which are only measured with `--metrics=extensive`. */
@@ -37,7 +40,8 @@ export class RpcTable implements Pick<GrpcServer, 'addService'> {
         const handler = counted(plain, counts, this.#clock);
         const encode = (response: unknown): Buffer => counts.sends(method.responseSerialize(response));
         const decode = (bytes: Buffer): unknown => method.requestDeserialize(counts.receives(bytes));
-        // The cast is needed because the handler's type depends on `kind`, and its message types depend on the proto file.
+        // The cast is needed because the handler's type depends on `kind`, and its message types depend on
+        // the proto file.
         this.#rpcs.set(method.path, { kind, handler, encode, decode } as Rpc);
         Object.assign(all[kind], { [name]: handler });
         const { responseFrame } = method;

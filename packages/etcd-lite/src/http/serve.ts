@@ -4,7 +4,10 @@ import type { TLSSocket } from 'node:tls';
 import type { Logger } from '@kubelab/component-base';
 import { type HttpHandler, type HttpRequest, type HttpResponse, plainText } from './message.ts';
 
-/** Adapts an `HttpHandler` to `node:http`. This is the only file that uses the request and response objects of `node:http`. */
+/**
+ * Adapts an `HttpHandler` to `node:http`. This is the only file that uses the request and response objects of
+ * `node:http`.
+ */
 export function requestListener(handler: HttpHandler, log: Logger): RequestListener {
   return (incoming, outgoing) => {
     const answer = async (): Promise<void> => {
@@ -42,7 +45,8 @@ function requestOf(incoming: IncomingMessage, signal: AbortSignal): HttpRequest 
       ),
     },
     body: incoming,
-    // Read `encrypted` instead of testing for it with `in`. An HTTP/2 socket is a Proxy object, on which `in` does not work.
+    // Read `encrypted` instead of testing for it with `in`. An HTTP/2 socket is a Proxy object, on which `in`
+    // does not work.
     isSecure: (socket as Partial<TLSSocket>).encrypted === true,
     peer: `${socket.remoteAddress ?? ''}:${socket.remotePort ?? 0}`,
     signal,
@@ -64,8 +68,8 @@ async function send({ status, headers, body }: HttpResponse, outgoing: ServerRes
 }
 
 /**
- * Resolves when the client has read more, or has disconnected. The listeners are removed each time, because a watch may run for days and
- * wait many times.
+ * Resolves when the client has read more, or has disconnected. The listeners are removed each time, because a
+ * watch may run for days and wait many times.
  */
 async function room(outgoing: ServerResponse): Promise<void> {
   const done = new AbortController();

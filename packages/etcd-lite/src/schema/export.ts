@@ -37,8 +37,9 @@ const CLUSTER_VERSION = '3.5.0';
 type Entries = [key: Uint8Array, value: Uint8Array][];
 
 /**
- * Exports the state as the buckets of etcd's database. It captures the state when the generator starts, although the store may change
- * afterwards. Small buckets are copied immediately. Key versions are immutable, so only a sorted list of references to them is kept.
+ * Exports the state as the buckets of etcd's database. It captures the state when the generator starts,
+ * although the store may change afterwards. Small buckets are copied immediately. Key versions are immutable,
+ * so only a sorted list of references to them is kept.
  * Invariants
  *   SNAP-1  a snapshot is the state at one log index: it includes that whole entry and no later one
  */

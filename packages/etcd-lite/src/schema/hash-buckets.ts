@@ -6,8 +6,8 @@ import { BUCKETS, META_KEYS } from './buckets.ts';
 const IGNORED: readonly string[] = [META_KEYS.consistentIndex, META_KEYS.term, META_KEYS.storageVersion];
 
 /**
- * Computes etcd's `Hash`: a CRC-32C of all bucket names and entries, in order, excluding the keys that record the log position. Yields
- * periodically.
+ * Computes etcd's `Hash`: a CRC-32C of all bucket names and entries, in order, excluding the keys that record
+ * the log position. Yields periodically.
  */
 export function* hashBuckets(buckets: readonly BucketSource[]): Generator<undefined, number> {
   const hash = new RunningHash();

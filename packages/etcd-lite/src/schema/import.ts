@@ -20,11 +20,11 @@ import {
 } from './buckets.ts';
 
 /**
- * Reads the state from an etcd database. Skips the member list, because a restored cluster has new members. Throws `DatabaseDamagedError`
- * for any data that etcd would not have written.
+ * Reads the state from an etcd database. Skips the member list, because a restored cluster has new members.
+ * Throws `DatabaseDamagedError` for any data that etcd would not have written.
  *
- * If `bumpRevision` is positive, it is added to the revision, and all earlier revisions are compacted. A client that has seen a newer
- * revision than the database has is then forced to list again.
+ * If `bumpRevision` is positive, it is added to the revision, and all earlier revisions are compacted. A
+ * client that has seen a newer revision than the database has is then forced to list again.
  */
 export async function importState(database: DatabaseReader, bumpRevision = 0): Promise<State> {
   const meta = await small(database, BUCKETS.meta);
@@ -33,7 +33,8 @@ export async function importState(database: DatabaseReader, bumpRevision = 0): P
   const { versions, newest } = await readVersions(database);
   const revision = Math.max(FIRST_REVISION, newest, finished, scheduled) + bumpRevision;
   const store = MvccStore.restore(revision, finished, versions, keyText);
-  // If `scheduled` is greater than `finished`, the snapshot was taken during a compaction. Finish that compaction now.
+  // If `scheduled` is greater than `finished`, the snapshot was taken during a compaction. Finish that
+  // compaction now.
   if (bumpRevision > 0) store.compact(revision);
   else if (scheduled > finished) store.compact(scheduled);
   while (store.sweep());
@@ -102,7 +103,10 @@ async function readVersions(
   return { versions: lastOfEachRevision(versions), newest };
 }
 
-/** Decodes a key version. Returns undefined for an empty entry, which only reserves the revision (`--bump-revision`). */
+/**
+ * Decodes a key version. Returns undefined for an empty entry, which only reserves the revision
+ * (`--bump-revision`).
+ */
 function versionRecord(
   leaf: DatabaseLeaf,
   at: number,
@@ -133,8 +137,8 @@ function isCount(value: number): boolean {
 const EMPTY = new Uint8Array(0);
 
 /**
- * Keeps only the last version of a key within each revision, because earlier ones can never be read. etcd creates such duplicates when one
- * transaction both writes a key and deletes it with an open-ended range.
+ * Keeps only the last version of a key within each revision, because earlier ones can never be read. etcd
+ * creates such duplicates when one transaction both writes a key and deletes it with an open-ended range.
  */
 function lastOfEachRevision(versions: readonly VersionRecord[]): VersionRecord[] {
   const last = new Map<string, VersionRecord>();

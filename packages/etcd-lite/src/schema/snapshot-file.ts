@@ -2,7 +2,9 @@ import { createHash } from 'node:crypto';
 import type { Disk, DiskFile } from '@kubelab/component-base';
 import { DatabaseReader } from '../bbolt/reader.ts';
 
-/** Thrown if a snapshot file fails verification. The message explains what is wrong, where, and how to fix it. */
+/**
+ * Thrown if a snapshot file fails verification. The message explains what is wrong, where, and how to fix it.
+ */
 export class SnapshotRefusedError extends Error {
   override readonly name = 'SnapshotRefusedError';
 }
@@ -16,15 +18,16 @@ export interface SnapshotFile extends AsyncDisposable {
 
 const HASH_BYTES = 32;
 /**
- * Every bbolt page size is a multiple of this value. So if a file has 32 bytes more than a whole number of sectors, those last 32 bytes are
- * a checksum.
+ * Every bbolt page size is a multiple of this value. So if a file has 32 bytes more than a whole number of
+ * sectors, those last 32 bytes are a checksum.
  */
 const SECTOR_BYTES = 512;
 const READ_BYTES = 1024 * 1024;
 
 /**
- * Opens a file written by `etcdctl snapshot save`: a database followed by its SHA-256. With `skipHashCheck`, the checksum may be wrong or
- * missing, as in a copy of `member/snap/db`. Throws `SnapshotRefusedError` with etcd's message, or `DatabaseDamagedError`.
+ * Opens a file written by `etcdctl snapshot save`: a database followed by its SHA-256. With `skipHashCheck`,
+ * the checksum may be wrong or missing, as in a copy of `member/snap/db`. Throws `SnapshotRefusedError` with
+ * etcd's message, or `DatabaseDamagedError`.
  */
 export async function openSnapshot(
   disk: Disk,

@@ -16,7 +16,10 @@ export interface SnapshotStatus {
   readonly version: string;
 }
 
-/** Reads the whole database to compute the snapshot's status. Throws `DatabaseDamagedError` if the database is corrupt. */
+/**
+ * Reads the whole database to compute the snapshot's status. Throws `DatabaseDamagedError` if the database is
+ * corrupt.
+ */
 export async function snapshotStatus(database: DatabaseReader): Promise<SnapshotStatus> {
   let hash = 0;
   let revision = 0;

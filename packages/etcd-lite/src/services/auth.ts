@@ -27,8 +27,8 @@ import type { Guard } from './routes.ts';
 type Call = Credentials | undefined;
 
 /**
- * etcd's Auth service. Changes go through the Raft log, and are validated when they are applied. A query waits until the local state
- * includes all previously acknowledged writes, and is then answered locally.
+ * etcd's Auth service. Changes go through the Raft log, and are validated when they are applied. A query
+ * waits until the local state includes all previously acknowledged writes, and is then answered locally.
  */
 export function authService(member: Member) {
   const { auth: gate } = member;
@@ -98,15 +98,18 @@ export function authService(member: Member) {
     return { header: header(member), roles: gate.store.roleNames() };
   }
 
-  /** Identifies the caller. It first waits until this member has applied all writes that were acknowledged before the call. */
+  /**
+   * Identifies the caller. It first waits until this member has applied all writes that were acknowledged
+   * before the call.
+   */
   async function caller(call: Call): Promise<AuthInfo> {
     await member.linearize();
     return gate.who(call);
   }
 
   /**
-   * Hashes a password before it is proposed, because hashing is slow and the log must not contain plaintext passwords. Callers without the
-   * root role are rejected first.
+   * Hashes a password before it is proposed, because hashing is slow and the log must not contain plaintext
+   * passwords. Callers without the root role are rejected first.
    */
   async function hash(password: string, call: Call): Promise<string> {
     await gate.requireRoot(call);
@@ -135,8 +138,9 @@ export function authService(member: Member) {
 }
 
 /**
- * The role that each RPC always requires, keyed by RPC path. For RPCs that are not listed, access depends on the request. Access to keys
- * and leases is checked in `services/` and in `apply`; access to users and roles is checked in `apply`.
+ * The role that each RPC always requires, keyed by RPC path. For RPCs that are not listed, access depends on
+ * the request. Access to keys and leases is checked in `services/` and in `apply`; access to users and roles
+ * is checked in `apply`.
  */
 const POLICY: Readonly<Record<string, 'root' | 'user'>> = {
   '/etcdserverpb.Cluster/MemberAdd': 'root',
@@ -153,7 +157,10 @@ const POLICY: Readonly<Record<string, 'root' | 'user'>> = {
   '/etcdserverpb.Maintenance/Status': 'user',
 };
 
-/** Rejects callers that lack the role that `POLICY` requires for the RPC method. The content of the request does not affect this check. */
+/**
+ * Rejects callers that lack the role that `POLICY` requires for the RPC method. The content of the request
+ * does not affect this check.
+ */
 export function authGuard({ auth }: Member): Guard {
   return (_request, call) => {
     const whom = auth.isEnabled ? POLICY[call.path] : undefined;

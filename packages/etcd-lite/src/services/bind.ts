@@ -115,8 +115,8 @@ async function keepAlive(lease: ReturnType<typeof leaseService>, stream: KeepAli
 }
 
 /**
- * Runs a watch stream until the client ends it. If the client requires a leader, the stream also ends when the cluster has had no leader
- * for too long.
+ * Runs a watch stream until the client ends it. If the client requires a leader, the stream also ends when
+ * the cluster has had no leader for too long.
  */
 async function watch(member: Member, stream: WatchStream, progressIntervalMs: number): Promise<void> {
   const send = (response: Init<WatchResponse>): boolean => {
@@ -149,8 +149,8 @@ function needsLeader(call: CallInfo): boolean {
 }
 
 /**
- * Rejects a `client-api-version` header that is not valid UTF-8. etcd does this because it counts its clients by this value. Node.js
- * decodes header values as latin1, so the value is converted back to bytes first.
+ * Rejects a `client-api-version` header that is not valid UTF-8. etcd does this because it counts its clients
+ * by this value. Node.js decodes header values as latin1, so the value is converted back to bytes first.
  */
 const apiVersionGuard: Guard = (_request, call) => {
   const version = call.header('client-api-version');

@@ -53,8 +53,8 @@ export function clusterService(member: Member) {
   }
 
   /**
-   * Updates a member's peer URLs. Invalid URLs are rejected, because once in the log they would crash every member that tries to connect to
-   * them, as they do in etcd.
+   * Updates a member's peer URLs. Invalid URLs are rejected, because once in the log they would crash every
+   * member that tries to connect to them, as they do in etcd.
    */
   async function update({ ID, peerURLs }: MemberUpdateRequest): Promise<Init<MemberListResponse>> {
     validUrls(peerURLs);

@@ -9,8 +9,8 @@ import { CLUSTER_VERSION } from './maintenance.ts';
 const TARGET_VERSION = '3.4';
 
 /**
- * Handles Downgrade requests, validating the target version as etcd 3.5 does. A downgrade can never be enabled, so none is ever in
- * progress. To move to an older etcd, restore a snapshot into it.
+ * Handles Downgrade requests, validating the target version as etcd 3.5 does. A downgrade can never be
+ * enabled, so none is ever in progress. To move to an older etcd, restore a snapshot into it.
  */
 export async function downgrade(
   member: Member,

@@ -2,8 +2,8 @@ import { once } from 'node:events';
 import { RpcError, type ServerStream, StatusCode } from '@kubelab/rpc';
 import { type HealthCheckRequest, type HealthCheckResponse, ServingStatus } from '@kubelab/rpc/etcd';
 
-// Implements gRPC's health check for the whole server (service ""), and always reports SERVING. `/health` and `/readyz` report whether the
-// member has a leader.
+// Implements gRPC's health check for the whole server (service ""), and always reports SERVING. `/health` and
+// `/readyz` report whether the member has a leader.
 
 export function checkHealth({ service }: HealthCheckRequest): HealthCheckResponse {
   if (service !== '') throw new RpcError(StatusCode.NOT_FOUND, 'unknown service');

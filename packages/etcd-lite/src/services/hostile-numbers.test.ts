@@ -49,7 +49,8 @@ function requestsWith(
     modRevision: n,
     lease: n,
   }));
-  // Set only the field that `target` selects. These fields form a protobuf oneof, so if several were set, only the last would be sent.
+  // Set only the field that `target` selects. These fields form a protobuf oneof, so if several were set,
+  // only the last would be sent.
   const compared = compares.map(({ target, ...rest }) => {
     const names = ['version', 'createRevision', 'modRevision', 'value', 'lease'] as const;
     const name = must(names[target]);

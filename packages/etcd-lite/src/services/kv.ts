@@ -55,7 +55,10 @@ export function kvService(member: Member) {
     return withHeader(member, executeRange(machine.store, request));
   }
 
-  /** Streams a range response in parts, for results that are too large for one message or for the client's memory. */
+  /**
+   * Streams a range response in parts, for results that are too large for one message or for the client's
+   * memory.
+   */
   async function rangeStream(
     request: RangeRequest,
     stream: ServerStream<unknown, Init<RangeStreamResponse>>,
@@ -79,8 +82,8 @@ export function kvService(member: Member) {
   }
 
   /**
-   * Throws if the caller may not read the range. Call this immediately before reading, with no `await` in between, so that permissions and
-   * keys come from the same state.
+   * Throws if the caller may not read the range. Call this immediately before reading, with no `await` in
+   * between, so that permissions and keys come from the same state.
    */
   function mayRead(who: AuthInfo, { key, rangeEnd }: RangeRequest): void {
     if (auth.isEnabled) checkKeys(auth.store, who, keyRange(key, rangeEnd), 'read');
@@ -123,7 +126,10 @@ export function kvService(member: Member) {
     if (machine.hasAlarm(AlarmType.CORRUPT)) throw new EtcdError('corrupt');
   }
 
-  /** Rejects a write that would exceed the quota. The first such write raises the NOSPACE alarm for the whole cluster. */
+  /**
+   * Rejects a write that would exceed the quota. The first such write raises the NOSPACE alarm for the whole
+   * cluster.
+   */
   async function requireSpace(bytes: number): Promise<void> {
     const { quotaBytes } = member.options;
     if (machine.store.bytes + bytes <= quotaBytes) return;

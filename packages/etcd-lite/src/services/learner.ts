@@ -3,8 +3,8 @@ import type { Member } from '../shell/member.ts';
 import type { Guard } from './routes.ts';
 
 /**
- * CONF-6: the requests that a learner serves, as in etcd's `isRPCSupportedForLearner`. A learner may be far behind and has no vote, so it
- * only serves local requests: status, serializable reads and snapshots.
+ * CONF-6: the requests that a learner serves, as in etcd's `isRPCSupportedForLearner`. A learner may be far
+ * behind and has no vote, so it only serves local requests: status, serializable reads and snapshots.
  */
 export function learnerGuard({ clusterView }: Pick<Member, 'clusterView'>): Guard {
   return (request, call) => {

@@ -20,7 +20,9 @@ import type { Member } from '../shell/member.ts';
 import type { PeerQuestion } from '../transport/peer-types.ts';
 import { header, withHeader } from './header.ts';
 
-/** etcd's Lease service. Only the leader knows a lease's remaining TTL, so the other members query the leader. */
+/**
+ * etcd's Lease service. Only the leader knows a lease's remaining TTL, so the other members query the leader.
+ */
 export function leaseService(member: Member) {
   const { machine, options, auth } = member;
   // The minimum TTL is longer than an election, or leases would expire on every failover.
@@ -56,13 +58,17 @@ export function leaseService(member: Member) {
   ): Promise<Init<LeaseTimeToLiveResponse>> {
     const who = await auth.requireUser(call);
     const answer = await askTimeToLive(request);
-    // Check access against the lease's keys as reported by the leader, because this member's state may be out of date.
+    // Check access against the lease's keys as reported by the leader, because this member's state may be out
+    // of date.
     if (!isRoot(auth.store, who))
       for (const key of answer.keys ?? []) checkKeys(auth.store, who, keyRange(key), 'read');
     return answer;
   }
 
-  /** Gets a lease's remaining time from the leader, without an access check. A member that forwards this request checks access itself. */
+  /**
+   * Gets a lease's remaining time from the leader, without an access check. A member that forwards this
+   * request checks access itself.
+   */
   async function askTimeToLive(request: LeaseTimeToLiveRequest): Promise<Init<LeaseTimeToLiveResponse>> {
     if (!member.leadership.isLeader) {
       const answer = await askLeader<LeaseTimeToLiveResponse>('LeaseTimeToLive', request);
@@ -97,7 +103,8 @@ export function leaseService(member: Member) {
   /** Returns the TTL in seconds, or 0 if the lease does not exist any more. */
   async function renew(ID: LeaseId): Promise<number> {
     if (!member.leadership.isLeader) return (await askLeader<{ TTL: number }>('LeaseRenew', { ID })).TTL;
-    // Confirm leadership first, because a leader that has been deposed without noticing must not renew the lease.
+    // Confirm leadership first, because a leader that has been deposed without noticing must not renew the
+    // lease.
     await member.linearize();
     return member.leases.renew(ID);
   }

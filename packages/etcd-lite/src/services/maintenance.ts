@@ -15,8 +15,8 @@ import type { Member } from '../shell/member.ts';
 import { header, withHeader } from './header.ts';
 
 /**
- * The etcd version reported to clients, which use it to enable features. Kubernetes requires at least 3.5.13 for consistent reads from its
- * watch cache.
+ * The etcd version reported to clients, which use it to enable features. Kubernetes requires at least 3.5.13
+ * for consistent reads from its watch cache.
  */
 export const ETCD_VERSION = '3.5.21';
 /** etcd reports the version that all members support. Here all members have the same version. */
@@ -66,7 +66,10 @@ export function maintenanceService(member: Member) {
     };
   }
 
-  /** Defragments by writing a checkpoint, which frees the space of data that is no longer needed. Requests are served in the meantime. */
+  /**
+   * Defragments by writing a checkpoint, which frees the space of data that is no longer needed. Requests are
+   * served in the meantime.
+   */
   async function defragment(): Promise<Init<DefragmentResponse>> {
     const before = member.diskBytes;
     await member.checkpoint();

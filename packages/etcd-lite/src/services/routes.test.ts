@@ -8,7 +8,10 @@ import { addRoutes, bidi, type Guard, serverStream, unary } from './routes.ts';
 const call = { path: '/etcdserverpb.KV/Range' } as CallInfo;
 const stream = { path: '/etcdserverpb.Watch/Watch' } as ServerStream<never, never>;
 
-/** Registers one route, with guards that record their calls. Returns the resulting handlers and the recorded calls. */
+/**
+ * Registers one route, with guards that record their calls. Returns the resulting handlers and the recorded
+ * calls.
+ */
 function served(route: (guard: (name: string) => Guard) => Parameters<typeof addRoutes>[2][string]): {
   readonly handlers: ServiceHandlers;
   readonly seen: unknown[];

@@ -10,8 +10,8 @@ import type {
 } from '@kubelab/rpc';
 
 /**
- * A check that runs before a call's handler, and throws to reject the call. `call.path` is the RPC's path. `request` is undefined for
- * client-streaming calls.
+ * A check that runs before a call's handler, and throws to reject the call. `call.path` is the RPC's path.
+ * `request` is undefined for client-streaming calls.
  */
 export type Guard = (request: unknown, call: CallInfo) => void | Promise<void>;
 
@@ -61,7 +61,10 @@ function guarded({ kind, handler }: Route, guards: readonly Guard[]): Route['han
   };
 }
 
-/** Wraps a unary handler with guards. If all guards are synchronous, as most are, the handler starts in the same event loop iteration. */
+/**
+ * Wraps a unary handler with guards. If all guards are synchronous, as most are, the handler starts in the
+ * same event loop iteration.
+ */
 function unaryGuarded(
   handler: UnaryHandler<unknown, unknown>,
   guards: readonly Guard[],

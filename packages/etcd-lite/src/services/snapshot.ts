@@ -22,15 +22,15 @@ const BLOB_BYTES = 32 * 1024;
 const BLOBS_PER_TURN = 8;
 
 /**
- * Implements the RPCs of etcd's Maintenance service that read the whole store. They read it in chunks, so that other requests can be served
- * in between.
+ * Implements the RPCs of etcd's Maintenance service that read the whole store. They read it in chunks, so
+ * that other requests can be served in between.
  */
 export function snapshotService(member: Member) {
   const { machine, options } = member;
 
   /**
-   * Streams the state as an etcd database file, followed by the file's SHA-256 hash. The file is never held in memory; only an ordered list
-   * of the key versions is. A slow client applies backpressure.
+   * Streams the state as an etcd database file, followed by the file's SHA-256 hash. The file is never held
+   * in memory; only an ordered list of the key versions is. A slow client applies backpressure.
    */
   async function snapshot(
     _request: SnapshotRequest,
@@ -53,7 +53,9 @@ export function snapshotService(member: Member) {
     stream.write({ remainingBytes: 0, blob: digest.digest(), version: STORAGE_VERSION });
   }
 
-  /** Hashes the whole database, excluding the log position. etcd documents this RPC as being only for testing. */
+  /**
+   * Hashes the whole database, excluding the log position. etcd documents this RPC as being only for testing.
+   */
   async function hash(): Promise<Init<HashResponse>> {
     const { revision } = machine.store;
     const buckets = await inSlices(exportState(machine.state, member.position));

@@ -5,8 +5,8 @@ import { EtcdError, type EtcdErrorName } from '../core/errors.ts';
 import { keyRange } from '../core/mvcc/keys.ts';
 
 /**
- * The gRPC code names used in a watch's cancel reason. For these errors, etcd formats the reason as its client library would print it, and
- * clients compare the whole text.
+ * The gRPC code names used in a watch's cancel reason. For these errors, etcd formats the reason as its
+ * client library would print it, and clients compare the whole text.
  */
 const REASONS: Partial<Record<EtcdErrorName, string>> = {
   invalidAuthToken: 'Unauthenticated',
@@ -16,8 +16,8 @@ const REASONS: Partial<Record<EtcdErrorName, string>> = {
 };
 
 /**
- * Returns the reason why the caller may not watch a range, or undefined if it may. This is only checked when the watch is created: as in
- * etcd, it continues if permissions are revoked later.
+ * Returns the reason why the caller may not watch a range, or undefined if it may. This is only checked when
+ * the watch is created: as in etcd, it continues if permissions are revoked later.
  */
 export async function watchRefusal(
   auth: AuthGate,

@@ -25,10 +25,16 @@ interface OpenWatch extends Watcher {
 }
 
 const NO_WATCH_ID = -1;
-/** The number of requests on a stream that may be queued while the caller is being identified. Further ones are rejected. */
+/**
+ * The number of requests on a stream that may be queued while the caller is being identified. Further ones
+ * are rejected.
+ */
 const WAITING_MAX = 1000;
 
-/** The number of watches that catch up per event loop iteration. Resuming 10,000 at once would delay all other clients by 0.4 s. */
+/**
+ * The number of watches that catch up per event loop iteration. Resuming 10,000 at once would delay all other
+ * clients by 0.4 s.
+ */
 const CAUGHT_UP_AT_ONCE = 64;
 
 /** One Watch stream with any number of watches on it. */
@@ -210,8 +216,9 @@ export class WatchSession implements WatchSink {
   }
 
   /**
-   * Sends the pending progress response, which covers all watches on the stream. The response is deferred until all watches are synced
-   * (WATCH-4) and the stream is writable. At most one is pending, even if a client keeps sending requests without reading.
+   * Sends the pending progress response, which covers all watches on the stream. The response is deferred
+   * until all watches are synced (WATCH-4) and the stream is writable. At most one is pending, even if a
+   * client keeps sending requests without reading.
    */
   #progressIfSynced(): void {
     if (!this.#isProgressDue || !this.#isWritable || this.#behind.size > 0) return;
@@ -221,8 +228,8 @@ export class WatchSession implements WatchSink {
   }
 
   /**
-   * Reports whether the store has reached the watch's start revision. A progress notification before then would make the client resume from
-   * too early a revision.
+   * Reports whether the store has reached the watch's start revision. A progress notification before then
+   * would make the client resume from too early a revision.
    */
   #hasBegun({ startRevision }: OpenWatch): boolean {
     return startRevision <= this.#member.machine.store.revision;

@@ -32,16 +32,17 @@ export function startAutoCompaction(member: Member, flags: EtcdFlags): () => voi
 
 const HOUR_MS = 3_600_000;
 /**
- * How many times per period the current revision is recorded. A failed compaction is retried at the same rate. The period is the retention
- * time, capped at one hour.
+ * How many times per period the current revision is recorded. A failed compaction is retried at the same
+ * rate. The period is the retention time, capped at one hour.
  */
 const NOTES_PER_PERIOD = 10;
 /** Interval between compactions in mode `revision`, as in etcd. */
 const REVISION_INTERVAL_MS = 5 * 60_000;
 
 /**
- * Compacts the store automatically, like etcd's `v3compactor`. In `periodic` mode, it removes history that is older than the retention
- * period. It runs once per retention period, but at least once an hour. In `revision` mode, it runs every five minutes.
+ * Compacts the store automatically, like etcd's `v3compactor`. In `periodic` mode, it removes history that is
+ * older than the retention period. It runs once per retention period, but at least once an hour. In
+ * `revision` mode, it runs every five minutes.
  *
  * Only the leader compacts, but all members record revisions so that a new leader can take over immediately.
  */

@@ -10,7 +10,10 @@ import { parseInitialCluster } from './membership/initial-cluster.ts';
 
 const cluster = parseInitialCluster(['a=http://a:2380', 'b=http://b:2380', 'c=http://c:2380'], 'b', 'token');
 
-/** Creates the files that a snapshot restore writes for `memberCount` members. `applied` is the index of the last applied log entry. */
+/**
+ * Creates the files that a snapshot restore writes for `memberCount` members. `applied` is the index of the
+ * last applied log entry.
+ */
 function restoredFor(memberCount: number, applied = memberCount) {
   const meta = bucketOf(BUCKETS.meta, [[Buffer.from(META_KEYS.consistentIndex), uint64(applied)]]);
   const planning = planDatabase([bucketOf(BUCKETS.key, []), meta]);

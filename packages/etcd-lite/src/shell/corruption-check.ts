@@ -7,7 +7,10 @@ import type { PeerServiceOptions } from '../transport/peer-types.ts';
 import type { Member } from './member.ts';
 import { requestTimeoutMs } from './limits.ts';
 
-/** The hash of a member's history up to a requested revision. `revision` is the member's latest revision at the time of hashing. */
+/**
+ * The hash of a member's history up to a requested revision. `revision` is the member's latest revision at
+ * the time of hashing.
+ */
 export type MemberHash = Pick<KeyValueHash, 'hash' | 'compactRevision'> & { readonly revision: number };
 
 export interface CorruptionCheckOptions {
@@ -18,7 +21,10 @@ export interface CorruptionCheckOptions {
   readonly own: (revision: number) => Promise<MemberHash>;
   /** Raft ids of the other members. */
   readonly others: () => readonly string[];
-  /** Requests another member's hash. Rejects if that member is behind, has compacted the revision, or is unreachable. */
+  /**
+   * Requests another member's hash. Rejects if that member is behind, has compacted the revision, or is
+   * unreachable.
+   */
   readonly ask: (raftId: string, revision: number) => Promise<MemberHash>;
   /** Resolves when this member's state contains all writes that were acknowledged before the call. */
   readonly linearize: () => Promise<void>;
@@ -26,7 +32,10 @@ export interface CorruptionCheckOptions {
   readonly alarm: () => Promise<unknown>;
 }
 
-/** Starts the corruption checks that the flags enable, and returns a function that stops them. Throws if the initial check fails. */
+/**
+ * Starts the corruption checks that the flags enable, and returns a function that stops them. Throws if the
+ * initial check fails.
+ */
 export async function startCorruptionCheck(
   member: Member,
   hashKv: PeerServiceOptions['hashKv'],
@@ -103,7 +112,10 @@ export class CorruptionCheck {
     log.info('initial corruption checking passed', { rev: mine.revision });
   }
 
-  /** Runs on the leader. Compares its hash with that of every reachable member, and raises the CORRUPT alarm on a mismatch. */
+  /**
+   * Runs on the leader. Compares its hash with that of every reachable member, and raises the CORRUPT alarm
+   * on a mismatch.
+   */
   async ofLeader(): Promise<void> {
     const { own, linearize, alarm, log } = this.#options;
     const before = await own(0);

@@ -28,8 +28,8 @@ const WAL_SYNC = histogram(
 type CountsOptions = Pick<Surroundings, 'clock' | 'log'>;
 
 /**
- * Counters since the member started, as plain numbers from which metrics are built on demand. They have the same meaning as in etcd: each
- * operation in a transaction is counted too.
+ * Counters since the member started, as plain numbers from which metrics are built on demand. They have the
+ * same meaning as in etcd: each operation in a transaction is counted too.
  */
 export class MemberCounts {
   readonly #options: CountsOptions;

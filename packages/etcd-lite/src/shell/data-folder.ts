@@ -4,11 +4,12 @@ import { listen } from '@kubelab/component-base';
 import { ConfigError } from '../flags/config-error.ts';
 
 /**
- * Creates the data directory if necessary, readable by its owner only, and locks it against other processes on this machine, because two
- * processes that append to one log would destroy it. The lock lasts until the returned function is called or this process ends.
+ * Creates the data directory if necessary, readable by its owner only, and locks it against other processes
+ * on this machine, because two processes that append to one log would destroy it. The lock lasts until the
+ * returned function is called or this process ends.
  *
- * The lock is a name in Linux's abstract socket namespace, derived from the folder's inode, so a crash leaves nothing behind. On other
- * systems, and between containers with separate networks, there is no lock.
+ * The lock is a name in Linux's abstract socket namespace, derived from the folder's inode, so a crash leaves
+ * nothing behind. On other systems, and between containers with separate networks, there is no lock.
  * @throws ConfigError
  */
 export async function takeDataFolder(dataDir: string): Promise<() => void> {

@@ -15,17 +15,19 @@ export interface LeaseExpiryOptions {
 }
 
 /**
- * How often the remaining TTL of long leases is written to the log, as in etcd, so that a new leader does not reset them to their full TTL.
+ * How often the remaining TTL of long leases is written to the log, as in etcd, so that a new leader does not
+ * reset them to their full TTL.
  */
 const CHECKPOINT_INTERVAL_MS = 5 * 60_000;
 const RETRY_MS = 500;
 const REVOKES_AT_ONCE_MAX = 200;
 
 /**
- * Tracks lease expiry times, on the leader only. A new leader resets each lease to its last stored remaining time, so keys may
- * expire late, but never early.
+ * Tracks lease expiry times, on the leader only. A new leader resets each lease to its last stored remaining
+ * time, so keys may expire late, but never early.
  * Invariants
- *   LEASE-2  a leader proposes revoking an expired lease only right after a majority has confirmed its leadership
+ *   LEASE-2  a leader proposes revoking an expired lease only right after a majority has confirmed its
+ *            leadership
  */
 export class LeaseExpiry {
   readonly #options: LeaseExpiryOptions;
@@ -43,7 +45,10 @@ export class LeaseExpiry {
     this.#options = options;
   }
 
-  /** Called when this member becomes the leader. Extends every lease by `extraMs` to compensate for the time without a leader. */
+  /**
+   * Called when this member becomes the leader. Extends every lease by `extraMs` to compensate for the time
+   * without a leader.
+   */
   lead(extraMs: number): void {
     this.stop();
     this.#isLeading = true;
@@ -66,8 +71,8 @@ export class LeaseExpiry {
     if (!this.#isLeading) return;
     const expiryMs = this.#options.clock.monotonic() + lease.ttl * 1000;
     this.#expiryMs.set(lease.id, expiryMs);
-    // Restart the timer only if the new lease expires before the timer is due. Scanning all leases for each new one would take a second per
-    // 10,000 leases.
+    // Restart the timer only if the new lease expires before the timer is due. Scanning all leases for each
+    // new one would take a second per 10,000 leases.
     if (expiryMs < this.#timerDueMs) this.#startTimer(expiryMs);
   }
 
@@ -75,7 +80,10 @@ export class LeaseExpiry {
     this.#expiryMs.delete(id);
   }
 
-  /** Renews a lease and returns its TTL in seconds; 0 if the lease does not exist or has expired (its revocation is in progress). */
+  /**
+   * Renews a lease and returns its TTL in seconds; 0 if the lease does not exist or has expired (its
+   * revocation is in progress).
+   */
   renew(id: LeaseId): number {
     const lease = this.#options.lease(id);
     const expiryMs = this.#expiryMs.get(id);
@@ -94,7 +102,10 @@ export class LeaseExpiry {
     return Math.max(0, Math.floor((expiryMs - this.#options.clock.monotonic()) / 1000));
   }
 
-  /** Sets a single timer for the lease that expires first. If that lease is renewed, the timer fires early and is set again. */
+  /**
+   * Sets a single timer for the lease that expires first. If that lease is renewed, the timer fires early and
+   * is set again.
+   */
   #schedule(): void {
     if (!this.#isLeading) return;
     let dueMs = Number.POSITIVE_INFINITY;
@@ -122,7 +133,8 @@ export class LeaseExpiry {
     try {
       await this.#options.confirmLeadership();
       if (!this.#isLeading) return;
-      // Check the expiry again, because another member may have been the leader in the meantime and renewed these leases.
+      // Check the expiry again, because another member may have been the leader in the meantime and renewed
+      // these leases.
       const isStillExpired = (id: LeaseId): boolean => (this.#expiryMs.get(id) ?? nowMs + 1) <= nowMs;
       const now = expired.filter(isStillExpired).slice(0, REVOKES_AT_ONCE_MAX);
       await Promise.all(now.map((id) => this.#options.revoke(id)));

@@ -4,7 +4,10 @@ export interface Tuning {
   readonly requestBytesMax: number;
   /** Number of operations in one transaction, including nested ones: `--max-txn-ops`. */
   readonly txnOpsMax: number;
-  /** Number of entries kept in memory after a checkpoint, so that a member that is a little behind needs no snapshot. */
+  /**
+   * Number of entries kept in memory after a checkpoint, so that a member that is a little behind needs no
+   * snapshot.
+   */
   readonly catchUpEntries: number;
   /** Requests that take longer to apply are logged and counted as slow. */
   readonly slowApplyMs: number;
@@ -15,7 +18,8 @@ export interface Tuning {
 }
 
 /**
- * These are etcd's defaults, except that `catchUpEntries` is lower. Checkpoints are cheaper in etcd-lite, so it keeps fewer log entries.
+ * These are etcd's defaults, except that `catchUpEntries` is lower. Checkpoints are cheaper in etcd-lite, so
+ * it keeps fewer log entries.
  */
 export const DEFAULT_TUNING: Tuning = {
   requestBytesMax: 1.5 * 1024 * 1024,

@@ -37,7 +37,10 @@ export interface MemberOptions extends StartUpOptions, MembershipManagerOptions 
   readonly makePeers?: (options: PeersOptions) => PeerTransport;
 }
 
-/** One etcd member: its state machine, its Raft node, and its pending requests. Services use only this class, and not its components. */
+/**
+ * One etcd member: its state machine, its Raft node, and its pending requests. Services use only this class,
+ * and not its components.
+ */
 export class Member {
   readonly options: MemberOptions;
   readonly tuning: Tuning;
@@ -234,8 +237,8 @@ export class Member {
   }
 
   /**
-   * Called when the disk becomes full or has space again. On a full disk, transfers leadership, because another member may still be able to
-   * write.
+   * Called when the disk becomes full or has space again. On a full disk, transfers leadership, because
+   * another member may still be able to write.
    */
   #diskFull(isFull: boolean): void {
     const { log, dataDir } = this.options;

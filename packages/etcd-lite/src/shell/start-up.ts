@@ -44,7 +44,10 @@ export interface StartUpOptions {
   readonly log: Logger;
   /** The size of a log segment. If unset, `Wal` uses its default. */
   readonly walSegmentBytes?: number;
-  /** Called if there is no data, to determine how this member starts. By default it bootstraps the cluster that its flags describe. */
+  /**
+   * Called if there is no data, to determine how this member starts. By default it bootstraps the cluster
+   * that its flags describe.
+   */
   readonly join?: () => Promise<Founding>;
   /** Continue with the current data as a cluster of one member. */
   readonly forceNewCluster?: boolean;
@@ -53,7 +56,10 @@ export interface StartUpOptions {
 /** Interval at which a full disk is checked again. */
 const FULL_DISK_PAUSE_MS = 500;
 
-/** Thrown if the data directory belongs to a real etcd, whose format is different and whose data must not be modified. */
+/**
+ * Thrown if the data directory belongs to a real etcd, whose format is different and whose data must not be
+ * modified.
+ */
 class EtcdDataError extends Error {
   constructor(dataDir: string) {
     const database = join(dataDir, 'member', 'snap', 'db');
@@ -76,7 +82,10 @@ export class ForeignDataError extends Error {
   }
 }
 
-/** Thrown if a member was restored from a snapshot but its checkpoint is missing. Without the checkpoint it would start with no data. */
+/**
+ * Thrown if a member was restored from a snapshot but its checkpoint is missing. Without the checkpoint it
+ * would start with no data.
+ */
 export class RestoredStateMissingError extends Error {
   constructor(folder: string) {
     super(
@@ -112,8 +121,8 @@ export async function startUp(options: StartUpOptions): Promise<Started> {
     ...(walSegmentBytes !== undefined && { segmentBytes: walSegmentBytes }),
   });
   requireOwn(folder, contents?.identity ?? identity, identity);
-  // Set `hasLog` only after the log has been created. A crash before this point is harmless, because the log is still empty and nothing has
-  // been acknowledged.
+  // Set `hasLog` only after the log has been created. A crash before this point is harmless, because the log
+  // is still empty and nothing has been acknowledged.
   if (founding.hasLog !== true) await writeFounding(disk, folder, { ...founding, hasLog: true });
   const first = firstState(founding);
   const { index } = restored?.metadata ?? first.metadata;
@@ -139,14 +148,15 @@ async function foundingIn(folder: string, options: StartUpOptions): Promise<Foun
   const known = await readFounding(disk, folder);
   if (known !== undefined) {
     const { self } = cluster;
-    // A matching name is enough, because the Raft ID of a member that joined an existing cluster cannot be derived from its flags.
+    // A matching name is enough, because the Raft ID of a member that joined an existing cluster cannot be
+    // derived from its flags.
     if (known.raftId !== self.raftId && known.name !== self.name) {
       throw new ForeignDataError(folder, `member "${known.name}"`, `"${self.name}"`);
     }
     return known;
   }
-  // A member that crashed before storing its founding record has no log or checkpoint. So if either exists, the data comes from a version
-  // that had no founding records.
+  // A member that crashed before storing its founding record has no log or checkpoint. So if either exists,
+  // the data comes from a version that had no founding records.
   const hasData =
     (await disk.list(options.walDir ?? join(folder, 'wal'))).length > 0 ||
     (await disk.list(join(folder, 'snap'))).length > 0;
@@ -195,8 +205,9 @@ export async function makeDurableFolder(disk: Disk, path: string): Promise<void>
 }
 
 /**
- * Builds Raft's initial state. Log entries after the checkpoint are used only if the log connects to the checkpoint. That is the case if
- * the log starts at the checkpoint, or contains an entry with the checkpoint's index and term.
+ * Builds Raft's initial state. Log entries after the checkpoint are used only if the log connects to the
+ * checkpoint. That is the case if the log starts at the checkpoint, or contains an entry with the
+ * checkpoint's index and term.
  */
 export function initialState(
   contents: WalContents | undefined,

@@ -1,9 +1,14 @@
 import type { Clock, Timer } from '@kubelab/component-base';
 import type { MvccStore } from '../core/mvcc/mvcc-store.ts';
 
-/** The time limit for sweeping in one event loop iteration, so that even a large compaction only delays requests briefly. */
+/**
+ * The time limit for sweeping in one event loop iteration, so that even a large compaction only delays
+ * requests briefly.
+ */
 const TURN_MS = 2;
-/** How long to postpone sweeping while a checkpoint or a hash computation is running `walk()` on the store. */
+/**
+ * How long to postpone sweeping while a checkpoint or a hash computation is running `walk()` on the store.
+ */
 const BUSY_MS = 20;
 
 /** Frees the memory of compacted versions, in small steps between other work. */

@@ -2,8 +2,9 @@ import { bytesOf, PermissionType } from '@kubelab/rpc/etcd';
 import type { RawClient } from './raw-client.ts';
 
 /**
- * Creates root and four other users. `reader` may read keys that start with `r`, and `writer` may write keys that start with `w`. `both`
- * may read and write keys that start with `b`, and `idle` has no permissions. Each password is `<name>-pw`.
+ * Creates root and four other users. `reader` may read keys that start with `r`, and `writer` may write keys
+ * that start with `w`. `both` may read and write keys that start with `b`, and `idle` has no permissions.
+ * Each password is `<name>-pw`.
  */
 export async function makeUsers(client: RawClient): Promise<void> {
   const auth = (rpc: string, request: object): Promise<object> => client.call('Auth', rpc, request);

@@ -68,7 +68,10 @@ const NORMALISATIONS: readonly (readonly [RegExp, string, because: string])[] = 
   [/"TTL" : \d+/g, '"TTL" : …', 'the same in the fields format'],
 ];
 
-/** A table's column widths depend on the original values that normalization replaces, so its padding has to be normalized too. */
+/**
+ * A table's column widths depend on the original values that normalization replaces, so its padding has to be
+ * normalized too.
+ */
 const isTable = (text: string): boolean => text.startsWith('+--');
 const narrow = (text: string): string => text.replaceAll(/ +/g, ' ').replaceAll(/-+/g, '-');
 
@@ -125,8 +128,8 @@ export class EtcdctlPair {
   }
 
   /**
-   * Runs etcdctl against both stores and returns the outputs, etcd's first. `keep` saves the first capture group of a regular expression
-   * under a name, for use in later commands.
+   * Runs etcdctl against both stores and returns the outputs, etcd's first. `keep` saves the first capture
+   * group of a regular expression under a name, for use in later commands.
    */
   run(words: string, input = '', keep?: readonly [name: string, find: RegExp]): Promise<[Said, Said]> {
     return inBoth(this.#sides, async (side) => {
@@ -138,7 +141,10 @@ export class EtcdctlPair {
     });
   }
 
-  /** Starts a long-running command against both stores. If `first` is given, waits until the output matches it. */
+  /**
+   * Starts a long-running command against both stores. If `first` is given, waits until the output matches
+   * it.
+   */
   async begin(words: string, first?: RegExp, input = ''): Promise<RunningPair> {
     const each = this.#sides.map((side) => new Running(side, this.#words(side, words)));
     for (const running of each) running.write(input);
@@ -159,7 +165,10 @@ export class EtcdctlPair {
     );
   }
 
-  /** Repeats the etcdctl command `words` until the output of the background commands in `running` matches `noticed`. */
+  /**
+   * Repeats the etcdctl command `words` until the output of the background commands in `running` matches
+   * `noticed`.
+   */
   async until(running: RunningPair, words: string, noticed: RegExp): Promise<void> {
     await eventually(
       words,
@@ -282,7 +291,10 @@ class Running {
   }
 }
 
-/** Strips the response header (the first field) from protobuf output, because the ids in the header vary in length. */
+/**
+ * Strips the response header (the first field) from protobuf output, because the ids in the header vary in
+ * length.
+ */
 function withoutHeader(text: string): string {
   const length = text.charCodeAt(1);
   return text.startsWith('\n') && length > 8 && length < 64 ? text.slice(2 + length) : text;

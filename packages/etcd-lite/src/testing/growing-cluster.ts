@@ -17,8 +17,8 @@ interface GrownMember {
 }
 
 /**
- * A test cluster whose members are processes on the loopback interface. The members are started one by one, each with its own flags.
- * Queries use etcdctl.
+ * A test cluster whose members are processes on the loopback interface. The members are started one by one,
+ * each with its own flags. Queries use etcdctl.
  */
 export class GrowingCluster {
   readonly folder: string;
@@ -141,7 +141,10 @@ export class GrowingCluster {
     return new Promise((resolve) => child.once('exit', resolve));
   }
 
-  /** Resolves when the log of one of these members matches the pattern. The log file may lag a little behind the process. */
+  /**
+   * Resolves when the log of one of these members matches the pattern. The log file may lag a little behind
+   * the process.
+   */
   says(names: readonly string[], pattern: RegExp): Promise<unknown> {
     const log = (name: string): string => readFileSync(join(this.folder, `${name}.log`), 'utf8');
     return eventually(`${names.join()} to log ${pattern}`, () =>
@@ -164,7 +167,9 @@ export class GrowingCluster {
     return stdout + stderr;
   }
 
-  /** Returns the hexadecimal id of member `name`, looked up by peer URL in the member list from member `at`. */
+  /**
+   * Returns the hexadecimal id of member `name`, looked up by peer URL in the member list from member `at`.
+   */
   async idOf(name: string, at: string): Promise<string> {
     const list = await this.etcdctl(at, 'member', 'list');
     const line = list.split('\n').find((each) => each.includes(this.member(name).peer)) ?? '';

@@ -2,7 +2,10 @@ import assert from 'node:assert/strict';
 import { eventually } from '@kubelab/component-base/testing';
 import type { GrowingCluster } from './growing-cluster.ts';
 
-/** Writes keys sequentially and records which writes were acknowledged, so that a test can check that no acknowledged write is lost. */
+/**
+ * Writes keys sequentially and records which writes were acknowledged, so that a test can check that no
+ * acknowledged write is lost.
+ */
 export class Ledger {
   readonly #over = new AbortController();
   readonly #acknowledged: string[] = [];

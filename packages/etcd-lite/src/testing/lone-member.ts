@@ -4,7 +4,9 @@ import { Member, type MemberOptions } from '../shell/member.ts';
 import { parseInitialCluster } from '../shell/membership/initial-cluster.ts';
 import { MemoryDisk } from './memory-disk.ts';
 
-/** Starts a single-member cluster in this process, with an in-memory disk. `options` override the defaults. */
+/**
+ * Starts a single-member cluster in this process, with an in-memory disk. `options` override the defaults.
+ */
 export function loneMember(options: Partial<MemberOptions> = {}): Promise<Member> {
   return Member.start({
     cluster: parseInitialCluster(['one=http://127.0.0.1:1'], 'one', 't'),

@@ -1,6 +1,9 @@
 import type { MemberRecord } from '../core/members/replicated-members.ts';
 
-/** Returns the record of a voting member that has not started yet. Its name and peer URL are derived from `raftId`. */
+/**
+ * Returns the record of a voting member that has not started yet. Its name and peer URL are derived from
+ * `raftId`.
+ */
 export function memberRecord(raftId: string, more: Partial<MemberRecord> = {}): MemberRecord {
   return {
     raftId,

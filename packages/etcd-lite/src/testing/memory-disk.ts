@@ -9,8 +9,8 @@ export class MemoryDisk implements Disk {
   /** If true, files cannot grow. */
   isFull = false;
   /**
-   * If true, overwriting existing bytes also fails, as on a full copy-on-write file system. The failed write stores only the first sector
-   * of its record.
+   * If true, overwriting existing bytes also fails, as on a full copy-on-write file system. The failed write
+   * stores only the first sector of its record.
    */
   isFullWithin = false;
   /** Whether writes complete synchronously for callers that allow it. */

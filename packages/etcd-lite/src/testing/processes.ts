@@ -9,13 +9,19 @@ import { eventually } from '@kubelab/component-base/testing';
 import { EtcdClient } from '@kubelab/rpc/client';
 import { endProcess, freePort } from '@kubelab/rpc/testing';
 
-/** The long tests start etcd-lite hundreds of times, so their runner points this at the bundle, which starts faster. */
+/**
+ * The long tests start etcd-lite hundreds of times, so their runner points this at the bundle, which starts
+ * faster.
+ */
 export const MAIN =
   process.env['KUBELAB_TEST_ETCD_LITE'] ?? fileURLToPath(new URL('../main.ts', import.meta.url));
 
 const TERMINATION_MESSAGES_LENGTH = 6000;
 
-/** The command that runs an etcd-compatible program, followed by any arguments that must precede the etcd flags. */
+/**
+ * The command that runs an etcd-compatible program, followed by any arguments that must precede the etcd
+ * flags.
+ */
 export type Program = readonly [command: string, ...before: string[]];
 
 export interface MemberProcess {
@@ -32,9 +38,14 @@ export interface ProcessClusterOptions {
   readonly scheme?: 'http' | 'https';
   /** Default: etcd-lite. */
   readonly program?: Program;
-  /** Puts a proxy or similar in front of a member's listen URL, and returns the URL at which others reach it. */
+  /**
+   * Puts a proxy or similar in front of a member's listen URL, and returns the URL at which others reach it.
+   */
   readonly front?: (url: string, name: string, side: 'client' | 'peer') => Promise<string>;
-  /** Returns a member's data directory. Defaults to a directory inside the cluster's folder, which is deleted on cleanup. */
+  /**
+   * Returns a member's data directory. Defaults to a directory inside the cluster's folder, which is deleted
+   * on cleanup.
+   */
   readonly dataDir?: (name: string) => string | undefined;
   /** Called for each member with its flags, before any is started. */
   readonly prepare?: (flags: readonly string[], name: string) => Promise<void>;
@@ -59,7 +70,10 @@ export class ProcessCluster {
     this.#program = program;
   }
 
-  /** Starts a cluster of `size` members. `flags` are passed to every member, and `scheme` selects http or https URLs. */
+  /**
+   * Starts a cluster of `size` members. `flags` are passed to every member, and `scheme` selects http or
+   * https URLs.
+   */
   static start(
     size: number,
     flags: readonly string[] = [],
@@ -138,8 +152,9 @@ export class ProcessCluster {
   }
 
   /**
-   * Resolves when every member follows a leader. Until then, the cluster may not survive the loss of a member, because it may be running
-   * with a bare majority. A member that starts late only counts once the leader has admitted it.
+   * Resolves when every member follows a leader. Until then, the cluster may not survive the loss of a
+   * member, because it may be running with a bare majority. A member that starts late only counts once the
+   * leader has admitted it.
    */
   async whole(): Promise<void> {
     for (const { name, clientUrl } of this.members) {
@@ -175,7 +190,10 @@ export function spawnMember(
   return child;
 }
 
-/** Waits until one of the members reports that it is the leader, and returns its name. Members that are down are skipped. */
+/**
+ * Waits until one of the members reports that it is the leader, and returns its name. Members that are down
+ * are skipped.
+ */
 export function leaderAmong(members: readonly Pick<MemberProcess, 'name' | 'clientUrl'>[]): Promise<string> {
   const find = async (): Promise<string | undefined> => {
     for (const { name, clientUrl } of members) {

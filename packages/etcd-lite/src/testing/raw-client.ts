@@ -44,7 +44,10 @@ export class RawClient {
     });
   }
 
-  /** Creates a watch, and returns `OK`, or the watch id and cancel reason if the watch is cancelled immediately. */
+  /**
+   * Creates a watch, and returns `OK`, or the watch id and cancel reason if the watch is cancelled
+   * immediately.
+   */
   async watchOutcome(createRequest: object, headers: Headers = {}): Promise<string> {
     const response = await this.exchange<WatchResponse>('Watch', 'Watch', { createRequest }, headers);
     return response.canceled ? `${response.watchId} ${response.cancelReason}` : 'OK';

@@ -49,7 +49,10 @@ interface RestoredOptions {
   readonly probe?: (cluster: ProcessCluster) => Promise<void>;
 }
 
-/** Starts a cluster from a snapshot. Each member's data directory is created by the restore tool that belongs to `program`. */
+/**
+ * Starts a cluster from a snapshot. Each member's data directory is created by the restore tool that belongs
+ * to `program`.
+ */
 export async function startRestored(
   program: ProgramName,
   snapshot: string,
@@ -86,7 +89,10 @@ export async function answering(cluster: ProcessCluster, endpoints = cluster.end
 export const LEASE = 0x1234_5678;
 export const EVERYTHING = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
 
-/** Populates the store with multi-version keys, a deletion and a lease with attached keys, and compacts part of the history. */
+/**
+ * Populates the store with multi-version keys, a deletion and a lease with attached keys, and compacts part
+ * of the history.
+ */
 export async function fill(client: EtcdClient): Promise<void> {
   await client.leaseGrant({ ID: LEASE, TTL: 3600 });
   for (let i = 0; i < 60; i++) {

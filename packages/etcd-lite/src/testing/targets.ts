@@ -5,7 +5,10 @@ import { MAIN } from './processes.ts';
 /** A store with etcd's API: a real etcd or etcd-lite. The same tests must pass with both. */
 export interface Target {
   readonly name: string;
-  /** The reason to skip the tests for this target, such as etcd not being installed. False if the tests should run. */
+  /**
+   * The reason to skip the tests for this target, such as etcd not being installed. False if the tests should
+   * run.
+   */
   readonly skip: string | false;
   start(flags?: readonly string[]): Promise<TestStore>;
 }
@@ -23,7 +26,10 @@ const etcdVersion = isInstalled('etcd')
   ? /Version: (\S+)/.exec(execFileSync('etcd', ['--version'], { encoding: 'utf8' }))?.[1]
   : undefined;
 
-/** Whether the installed etcd is 3.4, as on Debian 12. etcd-lite follows later releases, where some messages differ. */
+/**
+ * Whether the installed etcd is 3.4, as on Debian 12. etcd-lite follows later releases, where some messages
+ * differ.
+ */
 export const isEtcd34 = etcdVersion?.startsWith('3.4.') === true;
 
 /** Returns the reason to skip a case if the target is an etcd older than `version`, and otherwise false. */

@@ -2,7 +2,10 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
 
-/** Writes loopback certificates to `folder`, and returns the flags that make etcd use them for clients and peers. */
+/**
+ * Writes loopback certificates to `folder`, and returns the flags that make etcd use them for clients and
+ * peers.
+ */
 export async function loopbackTls(
   folder: string,
 ): Promise<{ flags: string[]; ca: string; cert: string; key: string }> {

@@ -24,7 +24,8 @@ const SUITES: Readonly<Record<string, string>> = {
 const TLS_1_3 = ['TLS_AES_128_GCM_SHA256', 'TLS_AES_256_GCM_SHA384', 'TLS_CHACHA20_POLY1305_SHA256'];
 
 /**
- * Returns the value for Node's `ciphers` option, or undefined to use Node's default. @throws Error with etcd's message for an unknown suite
+ * Returns the value for Node's `ciphers` option, or undefined to use Node's default. @throws Error with
+ * etcd's message for an unknown suite
  */
 export function ciphersOf(names: readonly string[]): string | undefined {
   if (names.length === 0) return undefined;

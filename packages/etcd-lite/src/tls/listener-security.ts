@@ -11,13 +11,16 @@ import { freshFiles } from './fresh-files.ts';
 import { selfSigned } from './self-signed.ts';
 
 /**
- * The TLS settings of a client or peer listener: its certificate, and which clients it accepts. Also has the settings for outgoing calls to
- * other members, which use the same certificate.
+ * The TLS settings of a client or peer listener: its certificate, and which clients it accepts. Also has the
+ * settings for outgoing calls to other members, which use the same certificate.
  */
 export interface ListenerSecurity {
   /** Settings for a listen URL; undefined for http. Throws for https without a certificate. */
   readonly at: (url: string) => ServerTls | undefined;
-  /** The TLS settings for connections to other members. Undefined if there is no CA to verify their certificates. */
+  /**
+   * The TLS settings for connections to other members. Undefined if there is no CA to verify their
+   * certificates.
+   */
   readonly outgoing: ClientTls | undefined;
 }
 

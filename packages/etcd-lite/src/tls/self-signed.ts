@@ -6,8 +6,9 @@ import { pathExists } from '@kubelab/component-base/path-exists';
 import { hostOf } from '../flags/urls.ts';
 
 /**
- * Creates a self-signed certificate for a member's listen hosts (`--auto-tls`) on first use, and stores it in `<data-dir>/fixtures/<name>`,
- * as etcd does. It cannot be verified: it protects against eavesdropping, not against impostors.
+ * Creates a self-signed certificate for a member's listen hosts (`--auto-tls`) on first use, and stores it in
+ * `<data-dir>/fixtures/<name>`, as etcd does. It cannot be verified: it protects against eavesdropping, not
+ * against impostors.
  */
 export async function selfSigned(
   dataDir: string,

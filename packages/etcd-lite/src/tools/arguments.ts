@@ -8,7 +8,10 @@ export interface ToolUsage<S extends FlagSpecs> {
   readonly flags: S;
 }
 
-/** Parses a tool's command line, in which flags and arguments may be mixed. For `--help`, prints the help text and returns undefined. */
+/**
+ * Parses a tool's command line, in which flags and arguments may be mixed. For `--help`, prints the help text
+ * and returns undefined.
+ */
 export function toolArguments<const S extends FlagSpecs>(usage: ToolUsage<S>, argv: readonly string[]) {
   if (!argv.includes('--help') && !argv.includes('-h')) return parseCommandLine(usage.flags, argv);
   process.stdout.write(`${help(usage)}\n`);

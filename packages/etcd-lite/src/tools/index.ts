@@ -4,13 +4,19 @@ import { errorMessage, nearest, UsageError } from '@kubelab/component-base';
 export interface Tool {
   /** One line for `--help`. */
   readonly summary: string;
-  /** Runs the tool. If it throws a `UsageError`, the process exits with code 2. Any other error gives exit code 1. */
+  /**
+   * Runs the tool. If it throws a `UsageError`, the process exits with code 2. Any other error gives exit
+   * code 1.
+   */
   run(argv: readonly string[]): Promise<void>;
 }
 
 export type Tools = Readonly<Record<string, Tool>>;
 
-/** The subcommands of `kubelab etcd-lite`, by name. Each subcommand's module is imported only when the subcommand runs. */
+/**
+ * The subcommands of `kubelab etcd-lite`, by name. Each subcommand's module is imported only when the
+ * subcommand runs.
+ */
 export const TOOLS: Tools = {
   'replace-member': {
     summary: 'replace a dead member of a cluster, in one step',
@@ -27,8 +33,8 @@ export const TOOLS: Tools = {
 };
 
 /**
- * Runs the tool named by the first argument. Returns false if that argument is missing or is a flag, in which case the caller should start
- * a member.
+ * Runs the tool named by the first argument. Returns false if that argument is missing or is a flag, in which
+ * case the caller should start a member.
  */
 export async function runTool(argv: readonly string[], tools: Tools = TOOLS): Promise<boolean> {
   const [name, ...rest] = argv;

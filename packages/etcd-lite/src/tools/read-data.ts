@@ -9,9 +9,9 @@ import { readWal } from '../wal/recovery.ts';
 import { internalRequestCodec } from '../wire.ts';
 
 /**
- * Reads the keys and their history from `<data-dir>/member`, without starting an etcd member. The data comes from the checkpoint and from
- * the log entries that are known to be committed. This function deletes unfinished checkpoints, so run it on a copy if the member may still
- * be running.
+ * Reads the keys and their history from `<data-dir>/member`, without starting an etcd member. The data comes
+ * from the checkpoint and from the log entries that are known to be committed. This function deletes
+ * unfinished checkpoints, so run it on a copy if the member may still be running.
  */
 export async function readData(folder: string): Promise<MvccStore> {
   const founding = await readFounding(realDisk, folder);
@@ -26,8 +26,8 @@ export async function readData(folder: string): Promise<MvccStore> {
   const { initial } = initialState(log?.contents, restored, firstState(founding).metadata);
   const machine = new StateMachine();
   machine.state = restored?.state ?? machine.state;
-  // The commit index on disk may be outdated. In a cluster with a single voter it can be ignored, because every written entry gets
-  // committed.
+  // The commit index on disk may be outdated. In a cluster with a single voter it can be ignored, because
+  // every written entry gets committed.
   const last = initial.conf.voters.length === 1 ? Infinity : initial.hardState.commit;
   for (const { type, data, term, index } of initial.log.entries)
     if (type === 'normal' && data.length > 0 && index <= last)

@@ -98,7 +98,10 @@ function oldMember(members: readonly Member[], name: string | undefined, id: str
   return old;
 }
 
-/** Throws if the member still responds. It must be stopped first, because it may have votes and writes that the cluster needs. */
+/**
+ * Throws if the member still responds. It must be stopped first, because it may have votes and writes that
+ * the cluster needs.
+ */
 async function requireDead(
   clientOf: (endpoints: readonly string[]) => EtcdClient,
   { name, clientURLs }: Member,

@@ -12,8 +12,8 @@ import { Checkpointer } from '../shell/replication/checkpointer.ts';
 import { makeDurableFolder } from '../shell/start-up.ts';
 
 /**
- * The log position at which a restored member starts. It differs from the position at which a new cluster starts, so that a restored
- * cluster cannot be mistaken for a new one.
+ * The log position at which a restored member starts. It differs from the position at which a new cluster
+ * starts, so that a restored cluster cannot be mistaken for a new one.
  */
 const RESTORED = { index: 2, term: 1 } as const;
 
@@ -31,14 +31,17 @@ export interface MemberTarget {
 export interface RestoreOptions extends MemberTarget {
   readonly snapshot: string;
   readonly skipHashCheck: boolean;
-  /** The amount to add to the store's revision. All history is then compacted. With 0, the revision and the history are unchanged. */
+  /**
+   * The amount to add to the store's revision. All history is then compacted. With 0, the revision and the
+   * history are unchanged.
+   */
   readonly bumpRevision: number;
 }
 
 /**
- * Creates the data directory for a member of a new cluster from an etcd or etcd-lite snapshot. The whole snapshot is checked before
- * anything is written. The cluster's id is derived from the snapshot, so only members that were restored from the same snapshot can
- * connect to each other.
+ * Creates the data directory for a member of a new cluster from an etcd or etcd-lite snapshot. The whole
+ * snapshot is checked before anything is written. The cluster's id is derived from the snapshot, so only
+ * members that were restored from the same snapshot can connect to each other.
  */
 export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
   const { disk, log, snapshot, dataDir, skipHashCheck, bumpRevision } = options;
@@ -56,7 +59,10 @@ export async function restoreSnapshot(options: RestoreOptions): Promise<void> {
   });
 }
 
-/** Writes a member's data directory with this initial state. All members of the new cluster need the same `origin`. */
+/**
+ * Writes a member's data directory with this initial state. All members of the new cluster need the same
+ * `origin`.
+ */
 export async function writeMember(
   { disk, log, random, dataDir, cluster }: MemberTarget,
   state: State,
@@ -74,8 +80,8 @@ export async function writeMember(
   const folder = join(dataDir, 'member');
   const snapFolder = join(folder, 'snap');
   for (const made of [dataDir, folder, snapFolder]) await makeDurableFolder(disk, made);
-  // Write the member's identity before the checkpoint. If the restore is interrupted in between, the member refuses to start, because its
-  // checkpoint is missing.
+  // Write the member's identity before the checkpoint. If the restore is interrupted in between, the member
+  // refuses to start, because its checkpoint is missing.
   await writeFounding(disk, folder, founding);
   const metadata = { ...RESTORED, conf: confOf(cluster.members.map(({ raftId }) => raftId)) };
   const checkpointer = new Checkpointer(disk, snapFolder, clusterId, log);

@@ -7,7 +7,10 @@ import { writeMember } from './restore-snapshot.ts';
 
 export interface StoreOfKeys {
   readonly keys: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[];
-  /** The keys get consecutive revisions, starting at `afterRevision + 1`. All of those revisions are marked as compacted. */
+  /**
+   * The keys get consecutive revisions, starting at `afterRevision + 1`. All of those revisions are marked as
+   * compacted.
+   */
   readonly afterRevision: number;
   /** The values of `--name`, `--initial-cluster` and `--initial-cluster-token`. */
   readonly name: string;
@@ -15,7 +18,10 @@ export interface StoreOfKeys {
   readonly token: string;
 }
 
-/** Creates a member's data directory for a new cluster. The store in it contains the given keys and no history. */
+/**
+ * Creates a member's data directory for a new cluster. The store in it contains the given keys and no
+ * history.
+ */
 export async function writeStoreOfKeys(dataDir: string, wanted: StoreOfKeys): Promise<void> {
   const versions = wanted.keys.map((each, index) => {
     const modRevision = wanted.afterRevision + index + 1;

@@ -16,14 +16,17 @@ type CallerOptions = Pick<
 /** The maximum number of URLs accepted from a caller. No real member has this many. */
 const URLS_MAX = 16;
 
-/** Parses the URLs that the caller advertises. This member will connect to these URLs, so any invalid ones are dropped. */
+/**
+ * Parses the URLs that the caller advertises. This member will connect to these URLs, so any invalid ones are
+ * dropped.
+ */
 function urlsIn(header: string | undefined): string[] {
   return (header ?? '').split(',').slice(0, URLS_MAX).filter(isUrl);
 }
 
 /**
- * Returns the caller's Raft id. Throws if the caller belongs to another cluster, or expects a different member at this address (because the
- * address is wrong or this member has a new id).
+ * Returns the caller's Raft id. Throws if the caller belongs to another cluster, or expects a different
+ * member at this address (because the address is wrong or this member has a new id).
  */
 export function callerOf(call: Pick<CallInfo, 'header'>, options: CallerOptions): string {
   const { clusterId, raftId, isRemoved, incarnations } = options;

@@ -7,17 +7,22 @@ type Known = Pick<Status, 'id' | 'conf' | 'progress'>;
 
 /** The longest time that a message is held back. */
 const WAIT_MS = 5;
-/** After a member sends a request, messages to it are not batched for this long. The same applies after a leader change. */
+/**
+ * After a member sends a request, messages to it are not batched for this long. The same applies after a
+ * leader change.
+ */
 const ASKED_MS = 1000;
 
 /**
- * Holds back messages that another member does not need immediately, until another message is sent to it or a few milliseconds have passed:
+ * Holds back messages that another member does not need immediately, until another message is sent to it or a
+ * few milliseconds have passed:
  * - the commit index, because the next append contains it too;
- * - the entry of a single write, if the other members already form a quorum. The recipient then gets several entries in one batch.
+ * - the entry of a single write, if the other members already form a quorum. The recipient then gets several
+ *   entries in one batch.
  *
- * As a result, a client that writes keys sequentially causes fewer messages and disk writes. A member with its own clients, which forwards
- * proposals or requests read indexes, gets everything immediately. To Raft this looks like network delay: nothing is lost, and each
- * member's messages stay in order.
+ * As a result, a client that writes keys sequentially causes fewer messages and disk writes. A member with
+ * its own clients, which forwards proposals or requests read indexes, gets everything immediately. To Raft
+ * this looks like network delay: nothing is lost, and each member's messages stay in order.
  */
 export class MessageBatcher {
   readonly #peers: Pick<PeerTransport, 'send'>;
@@ -115,8 +120,8 @@ function followedBy(held: Message[], message: Message): Message[] {
 }
 
 /**
- * Returns the smallest set of followers that forms a quorum with the leader, preferring those with the longest logs. Returns all followers
- * if too few are replicating, or during a joint configuration.
+ * Returns the smallest set of followers that forms a quorum with the leader, preferring those with the
+ * longest logs. Returns all followers if too few are replicating, or during a joint configuration.
  */
 export function neededForQuorum({ id, conf, progress }: Known): string[] {
   const others = conf.voters.filter((voter) => voter !== id);

@@ -29,7 +29,10 @@ export function metadataFromWire({ index, term, conf }: WireSnapshotMetadata): S
   return { index, term, conf: confFromWire(conf) };
 }
 
-/** Converts a Raft message to the flat wire format that all message types share. Fields that the type does not use are omitted. */
+/**
+ * Converts a Raft message to the flat wire format that all message types share. Fields that the type does not
+ * use are omitted.
+ */
 export function messageToWire(message: Message): Init<WireMessage> {
   const { type, from, to, term } = message;
   const envelope = { type, from, to, term };
@@ -77,11 +80,15 @@ export function messageToWire(message: Message): Init<WireMessage> {
   }
 }
 
-/** Converts a wire message to a Raft message. Returns undefined if the message is incomplete, or if its type is unknown to this version. */
+/**
+ * Converts a wire message to a Raft message. Returns undefined if the message is incomplete, or if its type
+ * is unknown to this version.
+ */
 export function messageFromWire(wire: WireMessage): Message | undefined {
   const { from, to, term } = wire;
   const envelope = { from, to, term };
-  // The cast lets the compiler check that the switch handles every known type. Any other string reaches `default`.
+  // The cast lets the compiler check that the switch handles every known type. Any other string reaches
+  // `default`.
   const type = wire.type as MessageType;
   switch (type) {
     case 'append':
@@ -140,7 +147,8 @@ export function messageFromWire(wire: WireMessage): Message | undefined {
 }
 
 /**
- * Ignores message types that were added in newer versions. The `never` parameter causes a compile error if the switch misses a known type.
+ * Ignores message types that were added in newer versions. The `never` parameter causes a compile error if
+ * the switch misses a known type.
  */
 function ignoreUnknown(_type: never): undefined {
   return undefined;

@@ -10,8 +10,8 @@ export type PeerCall = <T>(
 ) => Promise<T>;
 
 /**
- * Opens a new connection for each call, so that a member that was unreachable can be reached as soon as it is running again. The cost is
- * small, because calls are rare.
+ * Opens a new connection for each call, so that a member that was unreachable can be reached as soon as it is
+ * running again. The cost is small, because calls are rare.
  */
 export function peerCalls(tls: ClientTls | undefined): PeerCall {
   return async <T>(url: string, rpc: 'Describe' | 'Join', request: object, timeoutMs: number) => {

@@ -28,8 +28,8 @@ export interface PeerLinkOptions {
   /** This member's current URLs, which the other members need in order to respond. */
   readonly selfUrls: () => readonly string[];
   /**
-   * Called when a peer reports that this member has lost data. The peer detects this because it knows an earlier incarnation of this
-   * member.
+   * Called when a peer reports that this member has lost data. The peer detects this because it knows an
+   * earlier incarnation of this member.
    */
   readonly onDataLossDetected: () => void;
 }
@@ -50,12 +50,15 @@ const ROUND_TRIPS = histogram(
 export const KEEPALIVE_TIME_MS = 3000;
 const RECONNECT_MIN_MS = 50;
 const RECONNECT_MAX_MS = 500;
-/** If more than this is buffered, the other member is too slow. Further messages are dropped, and Raft resends what is still needed. */
+/**
+ * If more than this is buffered, the other member is too slow. Further messages are dropped, and Raft resends
+ * what is still needed.
+ */
 const BUFFERED_BYTES_MAX = 16 * 1024 * 1024;
 
 /**
- * The outgoing message stream to one peer. If the stream breaks, it is reopened at the peer's next URL (etcd's `urlPicker`). A working
- * stream stays open even if the peer's URLs change.
+ * The outgoing message stream to one peer. If the stream breaks, it is reopened at the peer's next URL
+ * (etcd's `urlPicker`). A working stream stays open even if the peer's URLs change.
  */
 export class PeerLink {
   readonly #to: string;
@@ -83,7 +86,10 @@ export class PeerLink {
     this.#open();
   }
 
-  /** The monotonic time in ms at which the other member last became reachable; undefined while it is not accepting messages. */
+  /**
+   * The monotonic time in ms at which the other member last became reachable; undefined while it is not
+   * accepting messages.
+   */
   get activeSinceMs(): number | undefined {
     return this.#activeSinceMs;
   }
@@ -149,7 +155,8 @@ export class PeerLink {
     if (this.#isClosed) throw new Error('the link has been closed');
     if (this.#channel?.url === this.#url) return this.#channel;
     this.#channel?.close();
-    // Enable keepalive pings. Without them, TCP can take a long time to recover after a network partition ends.
+    // Enable keepalive pings. Without them, TCP can take a long time to recover after a network partition
+    // ends.
     const pings = { keepaliveTimeMs: KEEPALIVE_TIME_MS, keepaliveTimeoutMs: KEEPALIVE_TIME_MS };
     this.#channel = new client.Channel(this.#url, { tls: this.#options.tls, ...pings });
     return this.#channel;

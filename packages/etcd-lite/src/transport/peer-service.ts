@@ -43,7 +43,10 @@ export function addPeerService(server: GrpcServer, peerListener: PeerListener): 
   });
 }
 
-/** Receives a checkpoint and stores it in `snapshotFolder`. Once it is complete, passes the accompanying `snapshot` message to Raft. */
+/**
+ * Receives a checkpoint and stores it in `snapshotFolder`. Once it is complete, passes the accompanying
+ * `snapshot` message to Raft.
+ */
 export async function receiveSnapshot(
   chunks: AsyncIterable<SnapshotChunk>,
   temporaryName: string,

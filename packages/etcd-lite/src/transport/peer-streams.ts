@@ -51,8 +51,8 @@ export class PeerStreams {
     const options = await this.#peerListener.member;
     if (upgrade.socket.destroyed) return;
     const from = callerOf({ header: (name) => upgrade.request.headers[name]?.toString() }, options);
-    // Close the peer's existing stream. If two streams arrived out of order, the one that is closed here is actually the newer one. The
-    // peer then reconnects.
+    // Close the peer's existing stream. If two streams arrived out of order, the one that is closed here is
+    // actually the newer one. The peer then reconnects.
     this.#forget(from);
     const received = this.#metrics?.series(RECEIVED, { From: from });
     const stream = acceptMessages(upgrade, {

@@ -10,7 +10,10 @@ import type {
 import type { Message } from 'raft-consensus';
 import type { ClusterDescription, JoinRequest, JoinResponse } from '../wire.ts';
 
-/** Provides the `MemberRecord.incarnation` of this member and of the other members. An unknown incarnation is an empty string. */
+/**
+ * Provides the `MemberRecord.incarnation` of this member and of the other members. An unknown incarnation is
+ * an empty string.
+ */
 export interface Incarnations {
   readonly own: string;
   readonly of: (raftId: string) => string;
@@ -30,11 +33,17 @@ export interface PeerServiceOptions {
   readonly changeMembers: (change: string) => Promise<object>;
   readonly isRemoved: (raftId: string) => boolean;
   readonly incarnations: Incarnations;
-  /** Called when this member finds out that it has lost its data: a connecting peer remembers an earlier incarnation of it. */
+  /**
+   * Called when this member finds out that it has lost its data: a connecting peer remembers an earlier
+   * incarnation of it.
+   */
   readonly onDataLossDetected: () => void;
   /** Called with the URLs at which a connecting peer says it can be reached. */
   readonly onMet: (raftId: string, urls: readonly string[]) => void;
-  /** Called once, with a function that makes this member ignore a peer's messages until the peer opens a new stream. */
+  /**
+   * Called once, with a function that makes this member ignore a peer's messages until the peer opens a new
+   * stream.
+   */
   readonly onStreams: (forget: (raftId: string) => void) => void;
   readonly disk: Disk;
   readonly snapshotFolder: string;

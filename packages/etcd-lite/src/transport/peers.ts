@@ -19,7 +19,10 @@ export interface PeersOptions extends PeerLinkOptions {
   /** The peer URLs of all other members, by Raft id. */
   readonly peers: PeerUrls;
   readonly disk: Disk;
-  /** Returns the newest checkpoint. If it is older than the start of the in-memory log, a new checkpoint is written first. */
+  /**
+   * Returns the newest checkpoint. If it is older than the start of the in-memory log, a new checkpoint is
+   * written first.
+   */
   readonly newestSnapshot: () => Promise<SnapshotSource | undefined>;
   readonly onSnapshotSent: (id: string, ok: boolean) => void;
 }
@@ -39,7 +42,10 @@ export interface PeerTransport {
   setPeers(peers: PeerUrls): void;
   /** The traffic to each member by Raft id, for metrics. */
   readonly traffic?: () => ReadonlyMap<string, PeerTraffic>;
-  /** The monotonic time in ms at which that member last became reachable; undefined while it is not accepting messages. */
+  /**
+   * The monotonic time in ms at which that member last became reachable; undefined while it is not accepting
+   * messages.
+   */
   activeSinceMs(id: string): number | undefined;
   close(): void;
 }
@@ -47,7 +53,9 @@ export interface PeerTransport {
 const CHUNK_BYTES = 256 * 1024;
 const BATCH_BYTES_MAX = 4 * 1024 * 1024;
 
-/** Sends this member's messages to the others: one stream for each member, and separate streams for snapshots. */
+/**
+ * Sends this member's messages to the others: one stream for each member, and separate streams for snapshots.
+ */
 export class Peers implements PeerTransport {
   readonly #options: PeersOptions;
   readonly #links = new Map<string, PeerLink>();
@@ -144,7 +152,8 @@ export class Peers implements PeerTransport {
       stream.end();
       await acknowledged;
     } finally {
-      // Cancel the stream, or the other member would keep waiting for the rest of a file that this member cannot read.
+      // Cancel the stream, or the other member would keep waiting for the rest of a file that this member
+      // cannot read.
       stream?.cancel();
       await file.close();
     }

@@ -1,9 +1,9 @@
 /**
- * Lookup tables for CRC-32C (Castagnoli) in the bit-reflected form that storage formats use. This checksum detects every burst error of up
- * to 32 bits.
+ * Lookup tables for CRC-32C (Castagnoli) in the bit-reflected form that storage formats use. This checksum
+ * detects every burst error of up to 32 bits.
  *
- * The tables allow processing eight bytes at a time ("slicing-by-8"). Table `k` contains the CRC contribution of a byte that is followed by
- * `k` more bytes.
+ * The tables allow processing eight bytes at a time ("slicing-by-8"). Table `k` contains the CRC contribution
+ * of a byte that is followed by `k` more bytes.
  */
 const TABLES = makeTables();
 const TABLE_LENGTH = 256;
@@ -17,8 +17,8 @@ export function crc32c(bytes: Uint8Array, seed = 0): number {
   for (; i + 8 <= length; i += 8) {
     const low = crc ^ view.getInt32(i, true);
     const high = view.getInt32(i + 4, true);
-    // The lookups use casts instead of `?? 0`, which would cost a branch for each byte. The casts are safe because the indexes are always
-    // within bounds.
+    // The lookups use casts instead of `?? 0`, which would cost a branch for each byte. The casts are safe
+    // because the indexes are always within bounds.
     crc =
       (TABLES[7 * TABLE_LENGTH + (low & 0xff)] as number) ^
       (TABLES[6 * TABLE_LENGTH + ((low >>> 8) & 0xff)] as number) ^

@@ -95,8 +95,8 @@ describe('detecting damage in a single-segment log', () => {
       const seen = await outcome();
       const isTail = start + 512 > lastRecord;
       if (!isTail) assert.equal(seen, 'damage', `sector at ${start}`);
-      // Damage to the last record may be indistinguishable from a write that a crash interrupted. Dropping the record is then acceptable,
-      // because an interrupted write is never acknowledged.
+      // Damage to the last record may be indistinguishable from a write that a crash interrupted. Dropping
+      // the record is then acceptable, because an interrupted write is never acknowledged.
       if (isTail && seen === 'different') {
         const { contents } = must(await read());
         assert.equal(contents.entries.length, 14, `sector at ${start}`);

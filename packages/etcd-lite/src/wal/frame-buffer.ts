@@ -3,8 +3,8 @@ import { frameLength } from './frame.ts';
 const KEPT_BYTES_MAX = 1024 * 1024;
 
 /**
- * A reusable buffer for building frames. Allocating a new Buffer for each frame would increase memory usage, because V8 is slow to free
- * them.
+ * A reusable buffer for building frames. Allocating a new Buffer for each frame would increase memory usage,
+ * because V8 is slow to free them.
  */
 export class FrameBuffer {
   #buffer = Buffer.alloc(0);

@@ -6,9 +6,10 @@ import { crc32c } from './crc32c.ts';
  *
  *   magic u32 · payload length u32 · previous record's checksum u32 · checksum u32 (little endian)
  *
- * The checksum covers the previous one, the length and the payload. Records thus form a chain, and a record in the wrong place is detected
- * like a changed byte. The checksum is CRC-32, which Node computes in native code. CRC-32C in JavaScript is ten times slower and would take
- * a fifth of the restart time. Both detect every burst of up to 32 wrong bits. Frames of the first format, with CRC-32C, can still be read.
+ * The checksum covers the previous one, the length and the payload. Records thus form a chain, and a record
+ * in the wrong place is detected like a changed byte. The checksum is CRC-32, which Node computes in native
+ * code. CRC-32C in JavaScript is ten times slower and would take a fifth of the restart time. Both detect
+ * every burst of up to 32 wrong bits. Frames of the first format, with CRC-32C, can still be read.
  */
 export const FRAME_HEADER_BYTES = 16;
 const MAGIC = 0x32574c4b; // "KLW2"
@@ -63,9 +64,10 @@ export type FrameAt =
   | { readonly type: 'damaged'; readonly why: string };
 
 /**
- * Classifies the data at `offset` as a valid record, the end of the log, a torn write, or corruption. Zeroes mark the end, because segments
- * are preallocated. A record is only considered torn if it is the last one and has whole sectors unwritten. A crash cannot tear an earlier
- * record, because each record is durable before the next is started.
+ * Classifies the data at `offset` as a valid record, the end of the log, a torn write, or corruption. Zeroes
+ * mark the end, because segments are preallocated. A record is only considered torn if it is the last one and
+ * has whole sectors unwritten. A crash cannot tear an earlier record, because each record is durable before
+ * the next is started.
  */
 export function frameAt(file: Buffer, offset: number, previous: number): FrameAt {
   const valid = validFrame(file, offset);
@@ -80,7 +82,8 @@ export function frameAt(file: Buffer, offset: number, previous: number): FrameAt
   const extent = extentOf(file, offset);
   if (extent === undefined) return { type: 'damaged', why: 'the record has no valid header' };
   if (hasChangedLength(file, offset)) return { type: 'damaged', why: 'its length was changed' };
-  // The log never starts a record after an unfinished one, so any data after this record means that the file is damaged.
+  // The log never starts a record after an unfinished one, so any data after this record means that the file
+  // is damaged.
   if (!isZero(file, extent, file.length))
     return { type: 'damaged', why: 'another record was started after it' };
   if (extent > file.length || hasZeroSector(file, offset, extent)) return { type: 'torn' };
@@ -123,7 +126,10 @@ function hasValidFrameAfter(file: Buffer, offset: number): boolean {
   });
 }
 
-/** Returns the end offset of the record that appears to start at `offset`, or undefined if its header is invalid. */
+/**
+ * Returns the end offset of the record that appears to start at `offset`, or undefined if its header is
+ * invalid.
+ */
 function extentOf(file: Buffer, offset: number): number | undefined {
   if (offset + FRAME_HEADER_BYTES > file.length) return file.length + 1;
   const magic = file.readUInt32LE(offset);
@@ -139,8 +145,8 @@ function isHeaderSplit(file: Buffer, offset: number): boolean {
 }
 
 /**
- * Reports whether flipping one bit of the length field makes the record valid. Such a bit flip can make a complete record look like a torn
- * write.
+ * Reports whether flipping one bit of the length field makes the record valid. Such a bit flip can make a
+ * complete record look like a torn write.
  */
 function hasChangedLength(file: Buffer, offset: number): boolean {
   if (offset + FRAME_HEADER_BYTES > file.length) return false;
@@ -158,7 +164,8 @@ function hasChangedLength(file: Buffer, offset: number): boolean {
 function hasZeroSector(file: Buffer, from: number, to: number): boolean {
   for (let at = from; at < to;) {
     const sectorEnd = Math.min(to, (Math.floor(at / SECTOR_BYTES) + 1) * SECTOR_BYTES);
-    // Ignore ranges shorter than `ALIGNMENT`, because they may consist only of trailing padding, which is always zero.
+    // Ignore ranges shorter than `ALIGNMENT`, because they may consist only of trailing padding, which is
+    // always zero.
     if (sectorEnd - at >= ALIGNMENT && isZero(file, at, sectorEnd)) return true;
     at = sectorEnd;
   }

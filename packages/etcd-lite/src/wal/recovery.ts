@@ -9,7 +9,9 @@ import { parseSegmentFile, type SegmentName, segmentFile, WalDamagedError } from
 /** The content of the log, from which the member continues. */
 export interface WalContents {
   readonly hardState: NonNullable<WalRecord['hardState']> | undefined;
-  /** The log entries, with consecutive indexes. If an index was written several times, the last write wins. */
+  /**
+   * The log entries, with consecutive indexes. If an index was written several times, the last write wins.
+   */
   readonly entries: WireEntry[];
   /** The snapshot that precedes the first of `entries`, if the log contains a snapshot. */
   readonly snapshot: WireSnapshotMetadata | undefined;
@@ -26,11 +28,12 @@ export interface WalTail {
 }
 
 /**
- * Reads the log, starting with the segment that contains the entry at index `after`. Earlier segments are skipped, because they belong to
- * older checkpoints. For entries up to `after`, only the index and term are kept.
+ * Reads the log, starting with the segment that contains the entry at index `after`. Earlier segments are
+ * skipped, because they belong to older checkpoints. For entries up to `after`, only the index and term are
+ * kept.
  *
- * Throws `WalDamagedError` if the log is damaged. That includes a segment shorter than `segmentBytes`, because segments are preallocated
- * before they get their final name.
+ * Throws `WalDamagedError` if the log is damaged. That includes a segment shorter than `segmentBytes`,
+ * because segments are preallocated before they get their final name.
  */
 export async function readWal(
   disk: Disk,
@@ -58,8 +61,8 @@ export async function readWal(
     const isLast = i === segments.length - 1;
     if (file.length < segmentBytes)
       throw new WalDamagedError(path, file.length, 'the file is truncated here');
-    // Checksums are chained across segments, but the segment before the first one was deleted or skipped. So take the initial checksum from
-    // this segment's header.
+    // Checksums are chained across segments, but the segment before the first one was deleted or skipped. So
+    // take the initial checksum from this segment's header.
     checksum ??= file.length >= 12 ? file.readUInt32LE(8) : 0;
     offset = 0;
     for (;;) {
@@ -73,8 +76,8 @@ export async function readWal(
       if (frame.type === 'damaged') throw new WalDamagedError(path, offset, frame.why);
       if (frame.type === 'torn' && !isLast)
         throw new WalDamagedError(path, offset, 'the record is incomplete, but a later segment follows');
-      // Non-zero bytes after the last record also indicate a torn write, because later sectors of a write may reach the disk without the
-      // first one.
+      // Non-zero bytes after the last record also indicate a torn write, because later sectors of a write may
+      // reach the disk without the first one.
       isTorn = frame.type === 'torn' || !isZero(file, offset, file.length);
       break;
     }

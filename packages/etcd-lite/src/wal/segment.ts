@@ -1,6 +1,6 @@
 /**
- * The parts of a segment's file name. As in etcd, they are the sequence number and the first index that the segment may contain, both in
- * hexadecimal.
+ * The parts of a segment's file name. As in etcd, they are the sequence number and the first index that the
+ * segment may contain, both in hexadecimal.
  */
 export interface SegmentName {
   readonly sequence: number;
@@ -28,7 +28,10 @@ export const DAMAGE_ADVICE =
   'This member cannot start from this data. If a majority of the other members is healthy, empty its data directory and start it ' +
   'again so that it rejoins the cluster; otherwise restore a backup';
 
-/** The log on disk is damaged in a way that a crash cannot explain. Starting anyway could lose acknowledged writes. */
+/**
+ * The log on disk is damaged in a way that a crash cannot explain. Starting anyway could lose acknowledged
+ * writes.
+ */
 export class WalDamagedError extends Error {
   constructor(path: string, offset: number, why: string) {
     super(`write-ahead log damaged: ${path} at offset ${offset}: ${why}. ${DAMAGE_ADVICE}`);
@@ -37,8 +40,8 @@ export class WalDamagedError extends Error {
 }
 
 /**
- * Thrown if the member once had a log, but the whole log is missing. Starting without it would lose the member's acknowledgements and
- * votes.
+ * Thrown if the member once had a log, but the whole log is missing. Starting without it would lose the
+ * member's acknowledgements and votes.
  */
 export class LogMissingError extends Error {
   constructor(folder: string) {

@@ -126,7 +126,8 @@ describe('the write-ahead log', () => {
         ({ contents }) => contents?.entries.length,
         (error: unknown) => error,
       );
-      // If all three entries were read, the flipped bit was in the padding, which holds no data and is not covered by the checksum.
+      // If all three entries were read, the flipped bit was in the padding, which holds no data and is not
+      // covered by the checksum.
       if (outcome === 3) continue;
       assert.ok(outcome instanceof Error, `byte ${at} gave ${String(outcome)} entries`);
       assert.match(outcome.message, /damaged: \/wal\/.* at offset \d+: .*empty its data directory/);
@@ -150,7 +151,8 @@ describe('the write-ahead log', () => {
     const disk = await written([entry(1), entry(2)]);
     const { wal } = await open(disk);
     await wal.append({ hardState: { term: 1, vote: 'b', commit: 1 } });
-    // This record does not fit in the current segment, so it starts a new one. It both overwrites entry 2 and commits it.
+    // This record does not fit in the current segment, so it starts a new one. It both overwrites entry 2 and
+    // commits it.
     await wal.append({
       entries: [entry(2, 3, SEGMENT_BYTES - 100)],
       hardState: { term: 3, vote: 'c', commit: 2 },

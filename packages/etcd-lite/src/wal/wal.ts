@@ -14,7 +14,8 @@
  * Invariants
  *   WAL-1  when `append` has returned undefined or its promise has resolved, its record is durable
  *   WAL-2  a record is started only when the one before it has been written
- *   WAL-3  a crash loses at most the record being written; anything else that is missing or changed is detected
+ *   WAL-3  a crash loses at most the record being written; anything else that is missing or changed is
+ *          detected
  */
 import { join } from 'node:path';
 import { assert, type Disk, type DiskFile } from '@kubelab/component-base';
@@ -26,7 +27,10 @@ import { RecordBuffer } from './record-buffer.ts';
 import { readWal, type WalContents, type WalTail } from './recovery.ts';
 import { type SegmentName, SPARE_NAME, segmentFile } from './segment.ts';
 
-/** The size of a segment. The space is preallocated, so that writes to the segment need no file metadata update. */
+/**
+ * The size of a segment. The space is preallocated, so that writes to the segment need no file metadata
+ * update.
+ */
 const SEGMENT_BYTES = 8 * 1024 * 1024;
 
 export interface WalOptions {
@@ -34,13 +38,16 @@ export interface WalOptions {
   readonly folder: string;
   readonly identity: NonNullable<WalRecord['identity']>;
   readonly segmentBytes?: number;
-  /** If true, records are written but not synced, so WAL-1 and WAL-3 only hold as long as the machine does not crash. */
+  /**
+   * If true, records are written but not synced, so WAL-1 and WAL-3 only hold as long as the machine does not
+   * crash.
+   */
   readonly skipsSync?: boolean | undefined;
   /** The log index of the newest checkpoint. Earlier entries are not needed. */
   readonly after?: number;
   /**
-   * Called when the disk is full. The WAL retries the write when the returned promise resolves. If this option is not set, a full disk is
-   * treated like any other failure.
+   * Called when the disk is full. The WAL retries the write when the returned promise resolves. If this
+   * option is not set, a full disk is treated like any other failure.
    */
   readonly pauseWhileFull?: () => Promise<void>;
 }
@@ -74,7 +81,9 @@ export class Wal {
     this.#checksum = tail.checksum;
   }
 
-  /** Opens the log and returns its contents, which are undefined if the log is new. Throws `WalDamagedError`. */
+  /**
+   * Opens the log and returns its contents, which are undefined if the log is new. Throws `WalDamagedError`.
+   */
   static async open(options: WalOptions): Promise<{ wal: Wal; contents: WalContents | undefined }> {
     const { disk, folder } = options;
     await disk.makeFolder(folder);
@@ -97,7 +106,8 @@ export class Wal {
     wal.#lastHardState = contents.hardState ?? null;
     wal.#lastIndex = contents.entries.at(-1)?.index ?? contents.snapshot?.index ?? 0;
     if (tail.isTorn) await wal.#clearTail();
-    // After a crash, a new segment may lack its first record, which contains the member's identity, so write that record now.
+    // After a crash, a new segment may lack its first record, which contains the member's identity, so write
+    // that record now.
     if (contents.identity === null) await wal.append({ identity: options.identity });
     return { wal, contents };
   }
@@ -107,7 +117,9 @@ export class Wal {
     return this.#segments.length * this.#segmentBytes;
   }
 
-  /** Rereads the entries after an index from disk, for debugging views. May throw if the log is being written. */
+  /**
+   * Rereads the entries after an index from disk, for debugging views. May throw if the log is being written.
+   */
   async read(after: number): Promise<WalContents['entries']> {
     const found = await readWal(this.#options.disk, this.#options.folder, this.#segmentBytes, after);
     return found?.contents.entries ?? [];
@@ -127,8 +139,9 @@ export class Wal {
   }
 
   /**
-   * Appends a record. If `mayBlock` is set, the write may be synchronous and block the event loop. Returns undefined if such a write has
-   * already made the record durable, and a promise otherwise. Throws or rejects if the disk fails; the log must not be used after that.
+   * Appends a record. If `mayBlock` is set, the write may be synchronous and block the event loop. Returns
+   * undefined if such a write has already made the record durable, and a promise otherwise. Throws or rejects
+   * if the disk fails; the log must not be used after that.
    */
   append(record: Init<WalRecord>, mayBlock = false): Promise<void> | undefined {
     assert(!this.#isBusy, 'WAL-2');
@@ -148,8 +161,8 @@ export class Wal {
   /**
    * Updates `#lastHardState`. Call this only after the record has been appended.
    *
-   * An append may start a new segment, which begins with a copy of `#lastHardState`. That copy must not refer to entries that have not been
-   * written yet.
+   * An append may start a new segment, which begins with a copy of `#lastHardState`. That copy must not refer
+   * to entries that have not been written yet.
    */
   #appended({ hardState, entries, snapshot }: Init<WalRecord>): undefined {
     if (hardState !== undefined && hardState !== null) {
@@ -196,7 +209,10 @@ export class Wal {
     return this.#file.writeSynced(at, bytes, mayBlock);
   }
 
-  /** Handles a failed write. If the disk is full, waits for space and writes the whole record again. Other errors are rethrown. */
+  /**
+   * Handles a failed write. If the disk is full, waits for space and writes the whole record again. Other
+   * errors are rethrown.
+   */
   async #rewrite(at: number, bytes: Uint8Array, error: unknown): Promise<void> {
     if (!isDiskFull(error)) throw error;
     await this.#waitingForRoom(() => this.#withRoom(async () => this.#writeAt(at, bytes, false)));
@@ -272,7 +288,9 @@ export class Wal {
     });
   }
 
-  /** Overwrites the tail with zeroes instead of truncating it, because a segment always keeps its full size. */
+  /**
+   * Overwrites the tail with zeroes instead of truncating it, because a segment always keeps its full size.
+   */
   async #clearTail(): Promise<void> {
     await this.#file.write(this.#offset, Buffer.alloc((await this.#file.size()) - this.#offset));
     await this.#file.sync();
@@ -284,8 +302,8 @@ export function isDiskFull(error: unknown): boolean {
 }
 
 /**
- * Preallocates a spare segment, which is renamed to its final name only after it has its full size. Recovery can therefore treat a shorter
- * segment as truncated.
+ * Preallocates a spare segment, which is renamed to its final name only after it has its full size. Recovery
+ * can therefore treat a shorter segment as truncated.
  */
 async function createSpare(disk: Disk, folder: string, segmentBytes: number): Promise<void> {
   const file = await disk.open(join(folder, SPARE_NAME), { create: true, truncate: true });

@@ -123,7 +123,9 @@ async function setUp(t: TestContext, folder?: string) {
     } = (await response.json()) as Record<string, string>;
     return response.status === 404 ? undefined : answer;
   };
-  /** Pulls a whole image as a runtime does, and waits until it is in the cache or the server reports an error. */
+  /**
+   * Pulls a whole image as a runtime does, and waits until it is in the cache or the server reports an error.
+   */
   const download = async (name: string, digest: string): Promise<Outcome> => {
     const architecture = 'amd64';
     const query = {

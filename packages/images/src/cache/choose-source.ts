@@ -1,4 +1,6 @@
-/** Chooses the mirror or registry that an image is downloaded from. The choice is made once for a whole pull. */
+/**
+ * Chooses the mirror or registry that an image is downloaded from. The choice is made once for a whole pull.
+ */
 import { SilenceError } from '@kubelab/component-base/download';
 import { errorMessage, harmless } from '@kubelab/component-base/errors';
 import type { RegistryClient } from './registry-client.ts';
@@ -9,7 +11,9 @@ export interface Source {
   readonly clients: readonly RegistryClient[];
 }
 
-/** If a mirror takes longer than this, the other mirrors are asked too, so that their timeouts do not add up. */
+/**
+ * If a mirror takes longer than this, the other mirrors are asked too, so that their timeouts do not add up.
+ */
 const HEAD_START_MS = 1000;
 
 /**

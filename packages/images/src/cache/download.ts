@@ -83,7 +83,9 @@ export class Download {
     this.#offered.set(image.digest, { digest: image.digest, size: MANIFEST_BYTES_MAX });
   }
 
-  /** Aborted with the first error. That ends all transfers, because the node's own pull now needs the link. */
+  /**
+   * Aborted with the first error. That ends all transfers, because the node's own pull now needs the link.
+   */
   get failure(): AbortSignal {
     return this.#failure.signal;
   }
@@ -95,7 +97,10 @@ export class Download {
       : {};
   }
 
-  /** Puts a manifest into the cache, and adds what it lists to the image. Returns undefined if it is not the image's. */
+  /**
+   * Puts a manifest into the cache, and adds what it lists to the image. Returns undefined if it is not the
+   * image's.
+   */
   async readManifest(digest: string): Promise<Manifest | undefined> {
     const descriptor = this.#offered.get(digest);
     if (descriptor === undefined) return undefined;
@@ -124,8 +129,8 @@ export class Download {
   }
 
   /**
-   * Downloads what the runtime has not asked for, such as layers that its node already had. A runtime that has
-   * not even asked for a manifest gets the usual one for its architecture.
+   * Downloads what the runtime has not asked for, such as layers that its node already had. A runtime that
+   * has not even asked for a manifest gets the usual one for its architecture.
    */
   async complete(): Promise<void> {
     const { digest, architecture } = this.#image;
@@ -140,7 +145,10 @@ export class Download {
     await Promise.all(this.#contents.values().map(ensure));
   }
 
-  /** Yields a blob while it is downloaded, by this process or another. IMG-2: its last byte waits for the digest. */
+  /**
+   * Yields a blob while it is downloaded, by this process or another. IMG-2: its last byte waits for the
+   * digest.
+   */
   async *#follow(blob: Blob): AsyncGenerator<Buffer> {
     const path = this.#cache.blobPath(blob.digest);
     const isVerified = this.#orFail(() => this.#ensure('blobs', blob)).then(() => true);

@@ -38,7 +38,10 @@ const LOCAL_NAME = /^[^.]*$|\.(localhost|local|internal|svc)$/;
 /** The process keeps its last TLS context, because parsing all CAs would add about 150 ms to each request. */
 let trust: { readonly own: string | undefined; readonly context: SecureContext } | undefined;
 
-/** Returns the URLs that serve a registry's images, mirrors first. Throws if nodes must pull them directly. Pure. */
+/**
+ * Returns the URLs that serve a registry's images, mirrors first. Throws if nodes must pull them directly.
+ * Pure.
+ */
 export function endpointsOf(registry: string, settings: EngineSettings): string[] {
   const { registryMirrors = [], insecureRegistries = [], unverified = [], hostMirrors = {} } = settings;
   const host = URL.parse(`https://${registry}`)?.hostname ?? '';
@@ -55,7 +58,10 @@ export function endpointsOf(registry: string, settings: EngineSettings): string[
     : [`https://${registry}`];
 }
 
-/** Returns a client for each endpoint. Reads the settings each time, because `kubelab start` may have changed them. */
+/**
+ * Returns a client for each endpoint. Reads the settings each time, because `kubelab start` may have changed
+ * them.
+ */
 export async function openRepository(
   configDir: string,
   { registry, path, readsCidrs = false, namesRegistry = false }: Repository,
@@ -100,7 +106,10 @@ async function isInsecure(mirror: string, settings: EngineSettings, readsCidrs: 
   return networks.some((network) => found?.some(({ address }) => isInCidr(network, address)));
 }
 
-/** Returns the proxy for a URL, or an empty string. It reads `NO_PROXY` as Go does, and Node.js does not. Pure. */
+/**
+ * Returns the proxy for a URL, or an empty string. It reads `NO_PROXY` as Go does, and Node.js does not.
+ * Pure.
+ */
 export function proxyFor(url: URL, env: Readonly<Record<string, string>>): string {
   const isTls = url.protocol === 'https:';
   const host = hostOf(url);

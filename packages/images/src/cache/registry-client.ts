@@ -2,7 +2,8 @@
  * Reads one repository of a registry, as the OCI distribution specification describes.
  * Invariants
  *   IMG-3  the client has no credentials, so it only ever gets public images
- *   IMG-4  an anonymous token is only sent to the server that asked for it, and not to the target of a redirect
+ *   IMG-4  an anonymous token is only sent to the server that asked for it, and not to the target of a
+ *          redirect
  */
 import { hash } from 'node:crypto';
 import type { Agent, IncomingMessage, OutgoingHttpHeaders } from 'node:http';
@@ -27,7 +28,9 @@ export interface Limits {
 /** A server responded, but with an error. */
 export class RegistryError extends Error {
   readonly status: number;
-  /** True if the registry itself responded, and not a token server, the target of a redirect or a web filter. */
+  /**
+   * True if the registry itself responded, and not a token server, the target of a redirect or a web filter.
+   */
   readonly isFromRegistry: boolean;
   constructor(host: string, status: number, isFromRegistry: boolean) {
     super(`${host} responded with ${status} ${http.STATUS_CODES[status] ?? ''}`.trim());
@@ -59,7 +62,10 @@ export class RegistryClient {
     this.#connection = connection;
   }
 
-  /** Returns the digest that a tag points to, or checks that a digest exists. Docker Hub does not count this as a pull. */
+  /**
+   * Returns the digest that a tag points to, or checks that a digest exists. Docker Hub does not count this
+   * as a pull.
+   */
   async resolve(reference: string, limits: Limits): Promise<string> {
     const ask = (method: string) =>
       this.#request(method, `manifests/${reference}`, { accept: MANIFEST_TYPES }, limits);

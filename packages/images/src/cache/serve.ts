@@ -2,13 +2,15 @@
  * Serves the image cache to kubelets. docs/internals/adr/0077-image-cache.md explains the design.
  *
  * - `/v1/cache/resolve?name=&architecture=&mirrors=` asks the registry for the image's digest. It returns
- *   `{digest, cached, cachedManifest, problem, skippedMirrors}`, or 404 and `{problem}` if the node must pull the
- *   image directly. `mirrors` is `cidrs` or `ns`, for the ways in which runtimes treat mirrors differently.
- * - `/v1/cache/download?name=&architecture=&mirrors=&digest=&silenceMs=&mode=` returns lines of JSON: `{id}` when the
- *   runtime can begin, `{bytes, totalBytes}` twice a second, and `{error, isStalled}` on failure. The kubelet
- *   disconnects when its runtime has finished. `mode` is `online`, or `offline` to use only what is cached.
- * - `/v1/cache/manifests?digest=` and `/v1/cache/blobs?digest=` return a file from the cache. With `&id=`, that
- *   download fetches the file if it is missing.
+ *   `{digest, cached, cachedManifest, problem, skippedMirrors}`, or 404 and `{problem}` if the node must pull
+ *   the image directly. `mirrors` is `cidrs` or `ns`, for the ways in which runtimes treat mirrors
+ *   differently.
+ * - `/v1/cache/download?name=&architecture=&mirrors=&digest=&silenceMs=&mode=` returns lines of JSON: `{id}`
+ *   when the runtime can begin, `{bytes, totalBytes}` twice a second, and `{error, isStalled}` on failure.
+ *   The kubelet disconnects when its runtime has finished. `mode` is `online`, or `offline` to use only what
+ *   is cached.
+ * - `/v1/cache/manifests?digest=` and `/v1/cache/blobs?digest=` return a file from the cache. With `&id=`,
+ *   that download fetches the file if it is missing.
  * - `/v1/cache/report?name=&skipped=` stores what a pull has skipped, for `kubelab cache`.
  */
 import { hash, randomUUID } from 'node:crypto';
@@ -100,7 +102,8 @@ export class CacheServer {
       if (!(error instanceof RegistryError && [401, 403, 404].includes(error.status)))
         return [200, { ...(await this.#bestVersion(image, origin)), problem, skippedMirrors }];
 
-      // The image was deleted or is private, so an old copy must not be used while the registry is unreachable.
+      // The image was deleted or is private, so an old copy must not be used while the registry is
+      // unreachable.
       if (error.isFromRegistry) await this.#cache.withhold(image.name, origin, true);
       return [404, { problem: `the image is not public, or its registry is failing: ${problem}` }];
     }
@@ -126,7 +129,9 @@ export class CacheServer {
     return (await this.#cache.images()).filter((entry) => entry.name === name && entry.origin === origin);
   }
 
-  /** `cachedManifest` lets a runtime do without the rest of an index, if another runtime has not needed it. */
+  /**
+   * `cachedManifest` lets a runtime do without the rest of an index, if another runtime has not needed it.
+   */
   async #bestVersion(image: Image, origin: string, current?: string) {
     const complete: CachedImage[] = [];
     for (const entry of await this.#versions(image, origin))
@@ -150,7 +155,8 @@ export class CacheServer {
     const run = async () => {
       download = await this.#begin(image, digest, query);
       await this.#follow(download, closed, (id) => send({ id }));
-      // The download continues if the node disconnects, because the node that replaces it needs the same image.
+      // The download continues if the node disconnects, because the node that replaces it needs the same
+      // image.
       await download.complete();
     };
     const result = run().then(

@@ -51,7 +51,8 @@ export function admit(
   }
   if (knowsPassword || peer === 'owner') return true;
 
-  // Docker sends credentials only if its first request is challenged, and pulls without any only if it gets a token.
+  // Docker sends credentials only if its first request is challenged, and pulls without any only if it gets a
+  // token.
   const needsToken = peer === 'lab' && path === '/v2/' && given !== ANONYMOUS;
   const isRead = (method === 'GET' || method === 'HEAD') && !path?.includes('/blobs/uploads/');
   if (peer === 'lab' && isRead && !needsToken && path !== TOKEN_PATH) return true;
@@ -69,7 +70,10 @@ export function admit(
   return false;
 }
 
-/** A page's own requests have neither header, so a page whose name resolves to this machine is recognized by that name. */
+/**
+ * A page's own requests have neither header, so a page whose name resolves to this machine is recognized by
+ * that name.
+ */
 function isFromWebPage({ headers }: IncomingMessage): boolean {
   if (headers.origin !== undefined || (headers['sec-fetch-site'] ?? 'none') !== 'none') return true;
 

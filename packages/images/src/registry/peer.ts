@@ -33,8 +33,8 @@ export async function peerOnHost(connection: Connection, owners: readonly number
 }
 
 /**
- * For a registry in a container. Every user of the host reaches it from the gateway, from outside the lab's subnet,
- * or, with rootless podman, from the container's own address.
+ * For a registry in a container. Every user of the host reaches it from the gateway, from outside the lab's
+ * subnet, or, with rootless podman, from the container's own address.
  */
 export async function peerInContainer({ remoteAddress = '' }: Connection): Promise<Peer> {
   const remote = parseIp(remoteAddress);

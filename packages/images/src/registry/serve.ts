@@ -15,8 +15,8 @@ const METHODS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /**
- * Serves `docker push` and `docker pull` according to the OCI distribution specification. Supports monolithic and chunked blob uploads, and
- * manifests by tag or digest.
+ * Serves `docker push` and `docker pull` according to the OCI distribution specification. Supports monolithic
+ * and chunked blob uploads, and manifests by tag or digest.
  */
 export function serveRegistry(store: RegistryStore) {
   return async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
@@ -25,7 +25,8 @@ export function serveRegistry(store: RegistryStore) {
     if (url.pathname === '/v2/' || url.pathname === '/v2') return void response.end('{}');
     if (url.pathname === '/v2/_catalog') return json(response, { repositories: await store.repositories() });
     const [, repository = '', kind, rest = ''] = PATH.exec(url.pathname) ?? [];
-    // This 404 also tells clients that the registry has no OCI referrers API, so they store signatures under tags instead.
+    // This 404 also tells clients that the registry has no OCI referrers API, so they store signatures under
+    // tags instead.
     if (kind === undefined) return refuse(response, 404, 'UNSUPPORTED', 'the registry has no such path');
     if (!RegistryStore.isName(repository))
       return refuse(response, 400, 'NAME_INVALID', 'invalid repository name');

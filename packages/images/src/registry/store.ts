@@ -10,7 +10,10 @@ import { freeChunks } from '@kubelab/component-base/free-chunks';
 
 const DIGEST = /^sha256:[0-9a-f]{64}$/;
 const DIGEST_FILE = /^sha256-[0-9a-f]{64}$/;
-/** Matches a repository name such as `library/web`, as defined by the distribution specification. A valid name cannot escape the folder. */
+/**
+ * Matches a repository name such as `library/web`, as defined by the distribution specification. A valid name
+ * cannot escape the folder.
+ */
 const REPOSITORY = /^[a-z0-9]+([._-]+[a-z0-9]+)*(\/[a-z0-9]+([._-]+[a-z0-9]+)*)*$/;
 const REFERENCE = /^[\w][\w.-]{0,127}$/;
 
@@ -20,7 +23,9 @@ export interface StoredManifest {
   readonly content: Buffer;
 }
 
-/** Stores a registry's files: `blobs/<digest>`, and for each repository the digests of its tags and manifests. */
+/**
+ * Stores a registry's files: `blobs/<digest>`, and for each repository the digests of its tags and manifests.
+ */
 export class RegistryStore {
   readonly #folder: string;
 
@@ -53,7 +58,9 @@ export class RegistryStore {
     return id;
   }
 
-  /** Appends to an upload and returns its new length. Returns undefined when there is no upload with this id. */
+  /**
+   * Appends to an upload and returns its new length. Returns undefined when there is no upload with this id.
+   */
   async append(id: string, content: Readable): Promise<number | undefined> {
     const path = this.#upload(id);
     if ((await stat(path).catch(ifMissing)) === undefined) return undefined;
@@ -75,7 +82,10 @@ export class RegistryStore {
     return true;
   }
 
-  /** Stores a manifest and returns its digest. Returns undefined if `reference` is a digest that does not match the content. */
+  /**
+   * Stores a manifest and returns its digest. Returns undefined if `reference` is a digest that does not
+   * match the content.
+   */
   async putManifest(
     repository: string,
     reference: string,
@@ -129,8 +139,8 @@ export class RegistryStore {
 }
 
 /**
- * Returns the file name for a tag or digest. A signature tag (`sha256-…`) would collide with the file name of a digest, so it gets the
- * prefix `+`, which is not valid in tags.
+ * Returns the file name for a tag or digest. A signature tag (`sha256-…`) would collide with the file name of
+ * a digest, so it gets the prefix `+`, which is not valid in tags.
  */
 function fileName(reference: string): string {
   return DIGEST_FILE.test(reference) ? `+${reference}` : reference.replace('sha256:', 'sha256-');

@@ -87,7 +87,10 @@ function externalOf({ metadata }: AnyIngress, sources: ServiceSources): External
   };
 }
 
-/** Returns the password from an `Authorization` header and the stored hash for its user. Returns undefined if the user is unknown. */
+/**
+ * Returns the password from an `Authorization` header and the stored hash for its user. Returns undefined if
+ * the user is unknown.
+ */
 export function credentialsOf(
   { users }: BasicAuthentication,
   header: string | undefined,

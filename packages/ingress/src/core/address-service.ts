@@ -1,6 +1,6 @@
 /**
- * The Service that gives a Gateway, or all Ingresses, an address. It has no selector: its endpoints are the nodes, whose ingress
- * controllers listen on its target ports. Pure.
+ * The Service that gives a Gateway, or all Ingresses, an address. It has no selector: its endpoints are the
+ * nodes, whose ingress controllers listen on its target ports. Pure.
  */
 import {
   type Endpoint,

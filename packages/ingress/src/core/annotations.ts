@@ -48,7 +48,10 @@ export function isPassthrough(annotations: Annotations): boolean {
   return flag(annotations, 'ssl-passthrough') === true;
 }
 
-/** ingress-nginx exempts this path from authentication and from the redirect to HTTPS, so that certificates can be issued. */
+/**
+ * ingress-nginx exempts this path from authentication and from the redirect to HTTPS, so that certificates
+ * can be issued.
+ */
 export function isAcmePath(path: string): boolean {
   return path.startsWith('/.well-known/acme-challenge');
 }
@@ -81,7 +84,10 @@ function affinityOf(annotations: Annotations, path: string): Affinity | undefine
   };
 }
 
-/** Parses the CORS annotations. Returns undefined if CORS is not enabled, in which case the backend handles CORS itself. */
+/**
+ * Parses the CORS annotations. Returns undefined if CORS is not enabled, in which case the backend handles
+ * CORS itself.
+ */
 export function corsOf(annotations: Annotations): Cors | undefined {
   if (flag(annotations, 'enable-cors') !== true) return undefined;
   const list = (name: string, usual: string) => splitList(value(annotations, name) ?? usual);

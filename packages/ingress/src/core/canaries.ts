@@ -12,7 +12,9 @@ interface Rule {
 }
 
 interface Found extends Canary {
-  /** ROUTE-3: a canary with access control of its own only gets requests from a route that has access control. */
+  /**
+   * ROUTE-3: a canary with access control of its own only gets requests from a route that has access control.
+   */
   readonly isGuarded: boolean;
   readonly isExact: boolean;
 }
@@ -57,7 +59,9 @@ export class Canaries {
     return this.share(route);
   }
 
-  /** In ingress-nginx, a canary belongs to the main Service's port, so every path with that backend has it. */
+  /**
+   * In ingress-nginx, a canary belongs to the main Service's port, so every path with that backend has it.
+   */
   share(route: Route): Route {
     return route.options.isNginx === true
       ? withCanary(route, this.#byUpstream.get(route.upstream.id))

@@ -34,10 +34,13 @@ export interface RouteSources extends ServiceSources, Referenced {
 /**
  * The routes of all Ingresses that this controller serves.
  * Invariants
- *   ROUTE-1  the result does not depend on the order of the input: if two rules have the same path, the older Ingress is used
+ *   ROUTE-1  the result does not depend on the order of the input: if two rules have the same path, the older
+ *            Ingress is used
  *   ROUTE-2  longer paths come first, and exact ones before prefixes of the same length
- *   ROUTE-3  an unsupported access control setting fails closed: every request that it might have denied is rejected
- *   ROUTE-4  for the class `nginx`, each host is a server of its own: its requests never reach that class's routes for other hosts
+ *   ROUTE-3  an unsupported access control setting fails closed: every request that it might have denied is
+ *            rejected
+ *   ROUTE-4  for the class `nginx`, each host is a server of its own: its requests never reach that class's
+ *            routes for other hosts
  */
 export function compileRoutes(sources: RouteSources): RouteTable {
   const ours = sources.ingresses
@@ -108,8 +111,9 @@ export function compileRoutes(sources: RouteSources): RouteTable {
 }
 
 /**
- * Returns a function that says whether a rule's host has a certificate. In ingress-nginx, any `tls` entry gives
- * one to all hosts of its Ingress, if only the default one, and it counts for every Ingress of those hosts.
+ * Returns a function that says whether a rule's host has a certificate. In ingress-nginx, any `tls` entry
+ * gives one to all hosts of its Ingress, if only the default one, and it counts for every Ingress of those
+ * hosts.
  */
 function tlsRule(ingresses: readonly AnyIngress[]): (ingress: AnyIngress, host: string) => boolean {
   const hostsOf = (ingress: AnyIngress) => {
@@ -143,7 +147,10 @@ function slashRedirects(routes: readonly Route[]): Route[] {
   );
 }
 
-/** Returns the backend of a host's path `/`. ROUTE-3: there is none if access control needs to see the requests. */
+/**
+ * Returns the backend of a host's path `/`. ROUTE-3: there is none if access control needs to see the
+ * requests.
+ */
 function passthroughOf(routes: readonly Route[]): Upstream | undefined {
   if (routes.some(({ options }) => options.access !== undefined)) return undefined;
   return routes.find(({ path, options }) => path.path === '/' && options.isUnmatched !== true)?.upstream;

@@ -1,6 +1,8 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 
-/** Whether the hash is bcrypt or SHA-crypt. Such hashes are slow, so `SlowChecks` checks them asynchronously. */
+/**
+ * Whether the hash is bcrypt or SHA-crypt. Such hashes are slow, so `SlowChecks` checks them asynchronously.
+ */
 export function isSlow(hash: string): boolean {
   return /^\$(2[aby]|5|6)\$/.test(hash);
 }
@@ -50,7 +52,10 @@ function md5Crypt(password: string, magic: string, salt: string): string {
   return `${magic}${salt}$${text}${write(byte(11), 2)}`;
 }
 
-/** Computes SHA-crypt with the salt and rounds of `hash`. It pauses regularly, so that the caller can do other work. */
+/**
+ * Computes SHA-crypt with the salt and rounds of `hash`. It pauses regularly, so that the caller can do other
+ * work.
+ */
 export function* shaCrypt(password: string, hash: string): Generator<undefined, string> {
   const [setting = '', type, rounds = '5000', text = ''] =
     /^\$([56])\$(?:rounds=(\d{4,9})\$)?([^$]{0,16})\$/.exec(hash) ?? [];

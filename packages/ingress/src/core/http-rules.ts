@@ -21,7 +21,10 @@ export function matchesRules(rules: HttpRules, facts: RequestFacts): boolean {
 }
 
 // #region weights
-/** Chooses a backend by weight. `dice` is a random number in [0, 1). Returns undefined if all weights are zero. */
+/**
+ * Chooses a backend by weight. `dice` is a random number in [0, 1). Returns undefined if all weights are
+ * zero.
+ */
 export function pickBackend(backends: readonly WeightedBackend[], dice: number): WeightedBackend | undefined {
   const total = backends.reduce((sum, { weight }) => sum + weight, 0);
   let left = dice * total;
@@ -76,8 +79,8 @@ export function redirectLocation(rule: Redirect, match: PathMatch, place: Place)
   const scheme = rule.scheme ?? (place.isTls ? 'https' : 'http');
   const [, host = place.authority, givenPort] = /^(.*?)(?::(\d+))?$/.exec(place.authority) ?? [];
   const usual = scheme === 'https' ? 443 : 80;
-  // Prefer the port in the client's request to the listener's port. They can differ, for example if the client connects through one of a
-  // lab's loopback ports.
+  // Prefer the port in the client's request to the listener's port. They can differ, for example if the
+  // client connects through one of a lab's loopback ports.
   const ofScheme = scheme === 'https' ? place.tlsPort : usual;
   const own = rule.scheme === undefined ? Number(givenPort ?? place.port) : ofScheme;
   const port = rule.port ?? own;
@@ -101,8 +104,8 @@ export function corsHeaders(
   };
   if (!isPreflight) return answer;
   const asked = (name: string) => facts.header(`access-control-request-${name}`);
-  // If credentials are allowed, echo the requested value instead of `*`, because browsers reject the wildcard for requests with
-  // credentials.
+  // If credentials are allowed, echo the requested value instead of `*`, because browsers reject the wildcard
+  // for requests with credentials.
   const list = (allowed: readonly string[], name: string) =>
     allowed.includes('*') ? (cors.allowsCredentials ? asked(name) : '*') : allowed.join(', ');
   const methods = list(cors.methods, 'method');
@@ -124,7 +127,10 @@ function originMatches(allowed: string, origin: string): boolean {
   return origin.length > before.length + after.length && origin.startsWith(before) && origin.endsWith(after);
 }
 
-/** Returns the CORS headers of ingress-nginx. They are the same for all responses, and `*` is not replaced by the origin. */
+/**
+ * Returns the CORS headers of ingress-nginx. They are the same for all responses, and `*` is not replaced by
+ * the origin.
+ */
 export function nginxCorsHeaders(cors: Cors, facts: RequestFacts): Record<string, string> | undefined {
   const origin = cors.origins.includes('*') ? '*' : (facts.header('origin') ?? '');
   // A wildcard stands for one DNS label.

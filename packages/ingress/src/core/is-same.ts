@@ -1,4 +1,7 @@
-/** Whether an object already has the wanted values. Fields that `wanted` omits, such as defaults and transition times, are ignored. */
+/**
+ * Whether an object already has the wanted values. Fields that `wanted` omits, such as defaults and
+ * transition times, are ignored.
+ */
 export function isSame(found: unknown, wanted: unknown): boolean {
   if (Array.isArray(wanted))
     return (

@@ -14,7 +14,8 @@ export interface RequestFacts {
 }
 
 /**
- * Chooses the route of a request: first by exact host, then by wildcard, then from rules without a host, and finally the default backend.
+ * Chooses the route of a request: first by exact host, then by wildcard, then from rules without a host, and
+ * finally the default backend.
  */
 export function chooseRoute(table: RouteTable, { host, path: written }: RequestFacts): Route | undefined {
   const path = normalPath(written);
@@ -40,8 +41,8 @@ export function chooseRoute(table: RouteTable, { host, path: written }: RequestF
 }
 
 /**
- * Normalizes a path as backends do: decodes safe characters, collapses repeated slashes, and resolves `.` and `..`. Otherwise a client
- * could spell a protected path differently and match an unprotected route.
+ * Normalizes a path as backends do: decodes safe characters, collapses repeated slashes, and resolves `.` and
+ * `..`. Otherwise a client could spell a protected path differently and match an unprotected route.
  */
 function normalPath(path: string): string {
   if (!/%|\/[./]/.test(path)) return path;
@@ -57,7 +58,10 @@ function normalPath(path: string): string {
   return `/${[...parts, ...(/\/\.{0,2}$/.test(decoded) ? [''] : [])].join('/')}`;
 }
 
-/** Reports whether the path matches. Prefixes are compared by whole path elements: `/foo` matches `/foo/bar` but not `/foobar`. */
+/**
+ * Reports whether the path matches. Prefixes are compared by whole path elements: `/foo` matches `/foo/bar`
+ * but not `/foobar`.
+ */
 export function matchesPath(match: PathMatch, path: string): boolean {
   switch (match.type) {
     case 'exact':
@@ -71,7 +75,9 @@ export function matchesPath(match: PathMatch, path: string): boolean {
   }
 }
 
-/** Chooses between the route's main Service and its canary for a request. `dice` is a random number in [0, 1). */
+/**
+ * Chooses between the route's main Service and its canary for a request. `dice` is a random number in [0, 1).
+ */
 export function chooseUpstream(route: Route, request: RequestFacts, dice: number): Upstream {
   const { canary } = route;
   if (canary === undefined || canary.upstream.targets.length === 0) return route.upstream;

@@ -101,7 +101,9 @@ export function upstreamOf(
   return { id: `${key}:${wanted}`, targets: targetsOf(sources, key, Number(listed?.targetPort) || wanted) };
 }
 
-/** Returns the first port of the Service in `default-backend`, which is used while a backend has no endpoints. */
+/**
+ * Returns the first port of the Service in `default-backend`, which is used while a backend has no endpoints.
+ */
 function standInOf({ metadata }: AnyIngress, sources: ServiceSources): Upstream | undefined {
   const name = value(metadata.annotations ?? {}, 'default-backend');
   if (name === undefined) return undefined;

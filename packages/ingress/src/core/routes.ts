@@ -1,7 +1,11 @@
-/** The routing table for requests. It is compiled from the API's objects and replaced as a whole when one of them changes. */
+/**
+ * The routing table for requests. It is compiled from the API's objects and replaced as a whole when one of
+ * them changes.
+ */
 export interface RouteTable {
   /**
-   * The routes for each host name. A key is either an exact name or a wildcard such as `*.example.org`, where `*` matches one DNS label.
+   * The routes for each host name. A key is either an exact name or a wildcard such as `*.example.org`, where
+   * `*` matches one DNS label.
    */
   readonly hosts: ReadonlyMap<string, readonly Route[]>;
   /** Routes of rules without a host. */
@@ -63,7 +67,10 @@ export interface Target {
   readonly localAddress?: string;
 }
 
-/** A second backend for some of a route's requests. A header takes precedence over a cookie, and a cookie over the weight. */
+/**
+ * A second backend for some of a route's requests. A header takes precedence over a cookie, and a cookie over
+ * the weight.
+ */
 export interface Canary {
   readonly upstream: Upstream;
   readonly header?: string | undefined;
@@ -100,7 +107,9 @@ export interface RouteOptions {
   readonly readTimeoutMs: number;
   readonly bodyBytesMax: number;
   readonly access?: Access | undefined;
-  /** If set, the client must have presented a certificate that the TLS handshake verified against these CAs. */
+  /**
+   * If set, the client must have presented a certificate that the TLS handshake verified against these CAs.
+   */
   readonly clientAuthorities?: string | undefined;
   readonly cors?: Cors | undefined;
   readonly requestHeaders?: readonly HeaderChange[];
@@ -137,7 +146,10 @@ export interface Access {
 
 export interface BasicAuthentication {
   readonly realm: string;
-  /** Password hashes by user name. Undefined if the Secret is missing, in which case all requests are rejected. */
+  /**
+   * Password hashes by user name. Undefined if the Secret is missing, in which case all requests are
+   * rejected.
+   */
   readonly users: ReadonlyMap<string, string> | undefined;
 }
 
@@ -160,7 +172,10 @@ export interface Rate {
   readonly burst: number;
 }
 
-/** The features of a Gateway API route other than matching on host and path. They have no equivalent in Ingress annotations. */
+/**
+ * The features of a Gateway API route other than matching on host and path. They have no equivalent in
+ * Ingress annotations.
+ */
 export interface HttpRules {
   readonly method?: string | undefined;
   readonly headers: readonly ValueMatch[];
@@ -186,7 +201,10 @@ export interface ValueMatch {
 }
 
 export interface WeightedBackend {
-  /** Undefined if the backend reference is invalid. Requests that are assigned to such a backend get an error response. */
+  /**
+   * Undefined if the backend reference is invalid. Requests that are assigned to such a backend get an error
+   * response.
+   */
   readonly upstream: Upstream | undefined;
   readonly weight: number;
   readonly requestHeaders: readonly HeaderChange[];

@@ -14,8 +14,8 @@ export interface ServiceSources {
 export interface Place {
   readonly clusterDomain: string;
   /**
-   * The node's IP addresses. This controller connects to pods from these addresses, so that NetworkPolicies can distinguish it from the
-   * kubelet.
+   * The node's IP addresses. This controller connects to pods from these addresses, so that NetworkPolicies
+   * can distinguish it from the kubelet.
    */
   readonly nodeIps: readonly string[];
 }
@@ -24,8 +24,9 @@ export interface Place {
 const ALIASES_MAX = 8;
 
 /**
- * Returns the endpoints of a Service port, given by name or number. If an ExternalName Service points to another Service in the cluster,
- * that Service's endpoints are returned. DNS cannot be used for this, because the node's resolver does not know cluster names.
+ * Returns the endpoints of a Service port, given by name or number. If an ExternalName Service points to
+ * another Service in the cluster, that Service's endpoints are returned. DNS cannot be used for this, because
+ * the node's resolver does not know cluster names.
  */
 export function targetsOf(
   sources: ServiceSources,

@@ -16,9 +16,9 @@ import type { RouteTable } from '../core/routes.ts';
 import { IngressServer } from '../server.ts';
 
 /**
- * Each rule has the form `HOST/PATH SERVICE[:PORT] [PATHTYPE]`, or is only a host. Of the Services, `pair` has
- * two pods, `secure` speaks TLS, `grpc` speaks only HTTP/2, `login` is an authentication server, one pod of `flaky`
- * drops each request, and `none` has no pods.
+ * Each rule has the form `HOST/PATH SERVICE[:PORT] [PATHTYPE]`, or is only a host. Of the Services, `pair`
+ * has two pods, `secure` speaks TLS, `grpc` speaks only HTTP/2, `login` is an authentication server, one pod
+ * of `flaky` drops each request, and `none` has no pods.
  */
 export function ingress(
   rules: string | readonly string[],
@@ -141,7 +141,10 @@ export async function startSite(passwords: string) {
       certificates.followIngresses(inOrder(ingresses));
     },
 
-    /** Sends `[METHOD ][https://]HOST/PATH`. Returns the status, the body, the certificate's name and the headers. */
+    /**
+     * Sends `[METHOD ][https://]HOST/PATH`. Returns the status, the body, the certificate's name and the
+     * headers.
+     */
     async ask(line: string, headers: Record<string, string> = {}): Promise<Record<string, unknown>> {
       const [, method = 'GET', tls, host = '', path] =
         /^(?:([A-Z]+) )?(https:\/\/)?([^/]+)(.*)$/.exec(line) ?? [];

@@ -69,8 +69,8 @@ export function evictionOf({ metadata: { name, namespace = '', uid } }: Pod) {
 /**
  * Tries once to evict the pods of a cordoned node. The caller repeats this while the state is `waiting`.
  *
- * DRAIN-1: nothing is evicted from a node that has been uncordoned, or while it has a pod whose loss the user has
- * not accepted.
+ * DRAIN-1: nothing is evicted from a node that has been uncordoned, or while it has a pod whose loss the user
+ * has not accepted.
  */
 export async function drainOnce(api: DrainApi, isAccepted: (pod: Pod) => boolean): Promise<DrainState> {
   const pods = (await api.pods()).filter(isMovable);

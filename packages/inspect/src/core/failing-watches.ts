@@ -31,7 +31,10 @@ const MESSAGES = [WATCH_FAILING, WATCH_RECOVERED, CONNECTING];
 const COREDNS_LINE =
   /^(?<ts>\S+) .*? plugin\/kubernetes: (?<resource>\S+): (?<msg>.+?): since (?<since>\S+Z)(?:: (?<err>.*))?$/;
 
-/** Returns the components in a member's log that reported failing watches after `fromMs`, and have not recovered. */
+/**
+ * Returns the components in a member's log that reported failing watches after `fromMs`, and have not
+ * recovered.
+ */
 export function failingWatchesIn(member: string, log: string, fromMs: number): FailingWatches[] {
   const open = new Map<string, Entry>();
   for (const line of log.split('\n')) {

@@ -6,7 +6,10 @@ import { plainText } from './plain-text.ts';
 
 const IMAGE_CHARACTERS_MAX = 200;
 
-/** Returns a phrase such as `downloading nginx (12 of 63 MB)`, or undefined if the node lists no pull for the pod. */
+/**
+ * Returns a phrase such as `downloading nginx (12 of 63 MB)`, or undefined if the node lists no pull for the
+ * pod.
+ */
 export function imageWaitOf(pod: PodLike, node: NodeLike | undefined): string | undefined {
   if (isTerminating(pod) || isPodTerminal(pod)) return undefined;
 

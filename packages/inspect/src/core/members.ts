@@ -45,13 +45,14 @@ const LEASES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns the leader of each kind of component. etcd members report their leader directly; the other components record it in their Leases.
+ * Returns the leader of each kind of component. etcd members report their leader directly; the other
+ * components record it in their Leases.
  */
 export function leadersOf(members: readonly Member[], leases: readonly LeaseLike[]): Leaders {
   const leaders = new Map<string, string>();
   const stores = members.filter((member) => member.state === 'running' && !member.isCut);
-  // If two etcd members report different leaders, trust the member with the higher term. The other member has not learned of the election
-  // yet.
+  // If two etcd members report different leaders, trust the member with the higher term. The other member has
+  // not learned of the election yet.
   const newest = stores
     .flatMap(({ store }) => (store === undefined ? [] : [store]))
     .sort((a, b) => b.term - a.term)[0];

@@ -1,6 +1,6 @@
 /**
- * The fields of Kubernetes objects that the dashboard uses. The types are structural, so they fit both parsed JSON and the client library's
- * objects, and they keep the schema tables out of the browser bundle.
+ * The fields of Kubernetes objects that the dashboard uses. The types are structural, so they fit both parsed
+ * JSON and the client library's objects, and they keep the schema tables out of the browser bundle.
  */
 import type * as api from '@kubelab/api';
 
@@ -51,7 +51,10 @@ export interface EndpointSliceLike {
     | undefined;
 }
 
-/** Returns a key that is unique among objects of the same kind: the UID, or `namespace/name` if there is no UID. */
+/**
+ * Returns a key that is unique among objects of the same kind: the UID, or `namespace/name` if there is no
+ * UID.
+ */
 export function keyOf({ metadata }: { readonly metadata: Meta }): string {
   return metadata.uid ?? `${metadata.namespace ?? ''}/${metadata.name}`;
 }

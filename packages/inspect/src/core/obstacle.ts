@@ -34,7 +34,10 @@ export function outage(members: readonly LabMember[]) {
   return undefined;
 }
 
-/** Explains why the cluster cannot recover from a fault on its own, and what to do about it. Returns undefined if it can recover. */
+/**
+ * Explains why the cluster cannot recover from a fault on its own, and what to do about it. Returns undefined
+ * if it can recover.
+ */
 export function obstacle(members: readonly LabMember[], harmed: string): string | undefined {
   const down = outage(members);
   if (down !== undefined) return `${down.kind === 'etcd' ? 'No quorum:' : down.headline} ${down.text}`;

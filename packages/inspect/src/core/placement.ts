@@ -8,7 +8,10 @@ import { table } from './plain-text.ts';
 
 export { type PlacementRow, type PlacementTable, QUESTIONS } from '@kubelab/api/placement';
 
-/** The API client operations that a placement query needs. `read` returns undefined if the ConfigMap does not exist. */
+/**
+ * The API client operations that a placement query needs. `read` returns undefined if the ConfigMap does not
+ * exist.
+ */
 export interface QuestionBoard {
   read(): Promise<Readonly<Record<string, string>> | undefined>;
   /** Applies a merge patch to the entries. Returns false if there is no such ConfigMap. */
@@ -21,8 +24,8 @@ const POLL_MS = 60;
 const POLLS_MAX = 80;
 
 /**
- * Returns the scheduler's placement table for a pod, or undefined if the scheduler has no record of a decision for it. Throws if no
- * scheduler responds.
+ * Returns the scheduler's placement table for a pod, or undefined if the scheduler has no record of a
+ * decision for it. Throws if no scheduler responds.
  */
 export async function askPlacement(
   board: QuestionBoard,
@@ -32,7 +35,9 @@ export async function askPlacement(
   return (await askPlacements(board, [pod], id))[0];
 }
 
-/** Asks the scheduler for the placement tables of these pods. All of the answers must fit into one ConfigMap. */
+/**
+ * Asks the scheduler for the placement tables of these pods. All of the answers must fit into one ConfigMap.
+ */
 export async function askPlacements(
   board: QuestionBoard,
   pods: readonly string[],
@@ -45,7 +50,8 @@ export async function askPlacements(
   const answers = entries('answer', () => null);
   for (let polls = 0; polls < POLLS_MAX; polls++) {
     const data = await board.read();
-    // The scheduler writes the results for all requested pods in one update, so finding any result means that all have arrived.
+    // The scheduler writes the results for all requested pods in one update, so finding any result means that
+    // all have arrived.
     const texts = Object.keys(answers).flatMap((key) => data?.[key] ?? []);
     if (texts.length > 0) {
       await board.patch(answers);

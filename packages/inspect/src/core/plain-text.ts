@@ -1,7 +1,13 @@
-/** Makes user-supplied text safe to display: control characters become visible symbols, and very long text is truncated. */
+/**
+ * Makes user-supplied text safe to display: control characters become visible symbols, and very long text is
+ * truncated.
+ */
 export const LINE_CHARACTERS_MAX = 4000;
 
-/** The start of Unicode's Control Pictures block, which has a symbol for each control character, followed by one for DEL. */
+/**
+ * The start of Unicode's Control Pictures block, which has a symbol for each control character, followed by
+ * one for DEL.
+ */
 const PICTURES = 0x2400;
 const DELETE = 0x7f;
 

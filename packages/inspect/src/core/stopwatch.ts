@@ -8,8 +8,9 @@ import { imageWaitOf } from './image-wait.ts';
 import type { EndpointSliceLike, NodeLike, PodLike } from './objects.ts';
 
 /**
- * A stopwatch that measures each stage of the cluster's recovery after a fault. Every update examines the whole state, so a missed change
- * only reduces precision. The functions are pure, and take the time as a parameter.
+ * A stopwatch that measures each stage of the cluster's recovery after a fault. Every update examines the
+ * whole state, so a missed change only reduces precision. The functions are pure, and take the time as a
+ * parameter.
  */
 export interface Stage {
   readonly id: StageId;
@@ -47,7 +48,10 @@ export interface Timing extends Omit<Stopwatch, 'startMs' | 'memory'> {
   readonly note?: string | undefined;
 }
 
-/** This must be longer than six minutes, which is how long pods stay on a dead node with Kubernetes' default timings. */
+/**
+ * This must be longer than six minutes, which is how long pods stay on a dead node with Kubernetes' default
+ * timings.
+ */
 export const GIVE_UP_MS = 10 * 60_000;
 
 /** The result if all stages were skipped. */
@@ -126,8 +130,8 @@ export function startStopwatch(fault: Fault, state: ClusterState, nowMs: number)
 }
 
 /**
- * Returns the pods that a controller will replace on another node. This excludes DaemonSet pods, which belong to their node, and
- * StatefulSet pods, which are only replaced after the node confirms their termination.
+ * Returns the pods that a controller will replace on another node. This excludes DaemonSet pods, which belong
+ * to their node, and StatefulSet pods, which are only replaced after the node confirms their termination.
  */
 function victimsOn(node: string, pods: readonly PodLike[]): Map<string, string> {
   return new Map(
@@ -151,8 +155,8 @@ interface Verdict {
 }
 
 /**
- * STOPWATCH-1: updates the stopwatch from the cluster state. Once a stage is reached, its time never changes. Returns the same object if
- * nothing changed.
+ * STOPWATCH-1: updates the stopwatch from the cluster state. Once a stage is reached, its time never changes.
+ * Returns the same object if nothing changed.
  */
 export function advance(watch: Stopwatch, state: ClusterState, nowMs: number): Stopwatch {
   if (watch.isOver) return watch;
@@ -198,7 +202,10 @@ function withHeartbeat(memory: Memory, { heartbeat }: ClusterState, nowMs: numbe
   return { ...memory, heartbeat: { renewTime: heartbeat.renewTime, seenMs: nowMs } };
 }
 
-/** A kubelet renews its Lease four times per lease duration. After two missed renewals, the node is considered unresponsive. */
+/**
+ * A kubelet renews its Lease four times per lease duration. After two missed renewals, the node is considered
+ * unresponsive.
+ */
 const MISSED_SHARE = 2 / 4;
 
 function stageCheckOf(watch: Stopwatch, state: ClusterState, nowMs: number): (id: StageId) => Verdict {
@@ -252,7 +259,8 @@ function counted(have: number, want: number): Verdict {
 }
 
 /**
- * Counts the replacement pods for which `reached` is true. For each controller, it counts at most as many pods as that controller has lost.
+ * Counts the replacement pods for which `reached` is true. For each controller, it counts at most as many
+ * pods as that controller has lost.
  */
 function replacements(watch: Stopwatch, { pods }: ClusterState, reached: (pod: PodLike) => boolean): number {
   const wanted = new Map<string, number>();
@@ -268,7 +276,10 @@ function replacements(watch: Stopwatch, { pods }: ClusterState, reached: (pod: P
   return count;
 }
 
-/** Counts the EndpointSlices that no longer contain an affected pod and have as many ready endpoints as before. */
+/**
+ * Counts the EndpointSlices that no longer contain an affected pod and have as many ready endpoints as
+ * before.
+ */
 function updatedSlices(memory: Memory, { slices }: ClusterState): number {
   const byUid = new Map(slices.map((slice) => [slice.metadata.uid ?? slice.metadata.name, slice]));
   return [...memory.slices].filter(([uid, before]) => {

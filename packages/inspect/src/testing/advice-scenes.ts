@@ -1,4 +1,7 @@
-/** For each change that `why` can suggest: a scene that calls for it, and a similar one in which it would be wrong. */
+/**
+ * For each change that `why` can suggest: a scene that calls for it, and a similar one in which it would be
+ * wrong.
+ */
 import { MEMBERS_SCHEDULER } from '@kubelab/api/pods';
 import { CLUSTER_ROLE_BINDINGS, CLUSTER_ROLES } from '../core/forbidden/policy.ts';
 import type { Action } from '../core/why/changes.ts';

@@ -80,7 +80,10 @@ export const declares = (...ports: number[]) => ({
   ports: ports.map((containerPort) => ({ containerPort })),
 });
 
-/** A Deployment with its pods and a Service. `status` is that of each pod's container, and `pod` has further fields of a pod. */
+/**
+ * A Deployment with its pods and a Service. `status` is that of each pod's container, and `pod` has further
+ * fields of a pod.
+ */
 export function app(
   name: string,
   { container = {}, status = {}, service = {}, nodeName = 'up', replicas = 3, spec = {}, pod = {} } = {},
@@ -169,7 +172,10 @@ function discoveryOf(served: readonly kinds.Kind[]): Record<string, object> {
   return { '/apis': { groups }, ...Object.fromEntries(lists) };
 }
 
-/** The namespace `n`, the node `up` and cluster DNS always exist. `log` and `ports` apply to the pods that have none of their own. */
+/**
+ * The namespace `n`, the node `up` and cluster DNS always exist. `log` and `ports` apply to the pods that
+ * have none of their own.
+ */
 export function cluster(
   objects: readonly Stored[],
   { log = '', address = '0.0.0.0', ports = [80], forbidden = /^$/ } = {},

@@ -1,4 +1,7 @@
-/** A scene is a cluster and a question about it. This file answers the question, and builds the objects that scenes share. */
+/**
+ * A scene is a cluster and a question about it. This file answers the question, and builds the objects that
+ * scenes share.
+ */
 import { discoverResources } from '@kubelab/api/discovery';
 import { must } from '@kubelab/component-base';
 import { predictRoute } from '../../../ingress/src/predict.ts';

@@ -32,8 +32,8 @@ export function balancerAddresses(
 }
 
 /**
- * Returns the addresses that this node announces. Every node computes the same assignment independently. When a node dies, only its
- * addresses move. ANNOUNCE-1: each address is announced by exactly one Ready node.
+ * Returns the addresses that this node announces. Every node computes the same assignment independently. When
+ * a node dies, only its addresses move. ANNOUNCE-1: each address is announced by exactly one Ready node.
  */
 export function announcedBy(
   nodeName: string,

@@ -1,7 +1,8 @@
 /**
- * Compiles the rules with which the announcing node acts as the load balancer of a Service with externalTrafficPolicy Local. Each node only
- * serves such a Service from its own pods, so the announcing node distributes connections over the nodes that have one. It forwards the
- * packets unchanged, which preserves the client's address, and the chosen node replies directly to the client (direct server return).
+ * Compiles the rules with which the announcing node acts as the load balancer of a Service with
+ * externalTrafficPolicy Local. Each node only serves such a Service from its own pods, so the announcing node
+ * distributes connections over the nodes that have one. It forwards the packets unchanged, which preserves
+ * the client's address, and the chosen node replies directly to the client (direct server return).
  */
 import type { IpFamily } from '@kubelab/component-base/ip';
 import { keywordsOf, shortHash } from './nftables.ts';
@@ -18,7 +19,9 @@ export interface Distribution {
   readonly affinitySeconds: number | undefined;
   /** The addresses of the nodes that get new connections. */
   readonly ready: readonly string[];
-  /** The addresses of the nodes whose pods are all terminating or unready. They keep their TCP connections. */
+  /**
+   * The addresses of the nodes whose pods are all terminating or unready. They keep their TCP connections.
+   */
   readonly draining: readonly string[];
 }
 
@@ -29,7 +32,10 @@ export interface Uplink {
   readonly address: string;
 }
 
-/** How long an idle connection is remembered. Connection tracking cannot be used, because the replies do not pass through this node. */
+/**
+ * How long an idle connection is remembered. Connection tracking cannot be used, because the replies do not
+ * pass through this node.
+ */
 const IDLE_SECONDS = 3600;
 
 export function compileDistribution(distributions: readonly Distribution[], uplink: Uplink): RuleSet {

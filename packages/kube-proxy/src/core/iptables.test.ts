@@ -32,8 +32,8 @@ function port(byte: number, ends: readonly number[], more: Partial<ServicePort> 
 }
 
 /**
- * Simulates `iptables-restore`: applies the script and returns the resulting rules. Like the kernel, it checks that a rule refers only to
- * existing chains, and that only empty chains are deleted.
+ * Simulates `iptables-restore`: applies the script and returns the resulting rules. Like the kernel, it
+ * checks that a rule refers only to existing chains, and that only empty chains are deleted.
  */
 function restore(before: IptablesRules, script: string): IptablesRules {
   const tables = { nat: new Map(before.nat), filter: new Map(before.filter) };

@@ -9,13 +9,19 @@ import {
   type Target,
 } from '@kubelab/api/service-ports';
 
-/** The chains of the `nat` and `filter` tables, each with its rules in order. The chains have the same names as upstream's. */
+/**
+ * The chains of the `nat` and `filter` tables, each with its rules in order. The chains have the same names
+ * as upstream's.
+ */
 export interface IptablesRules {
   readonly nat: ReadonlyMap<string, readonly string[]>;
   readonly filter: ReadonlyMap<string, readonly string[]>;
 }
 
-/** Rules that jump from the built-in chains to the proxy's chains, as [table, chain, rule]. They are added once and never change. */
+/**
+ * Rules that jump from the built-in chains to the proxy's chains, as [table, chain, rule]. They are added
+ * once and never change.
+ */
 export const HOOKS: readonly (readonly [string, string, string])[] = [
   ['nat', 'PREROUTING', '-j KUBE-SERVICES'],
   ['nat', 'OUTPUT', '-j KUBE-SERVICES'],
@@ -28,7 +34,10 @@ export const HOOKS: readonly (readonly [string, string, string])[] = [
 const MARK = '0x4000/0x4000';
 const TO_MARK = '-j KUBE-MARK-MASQ';
 
-/** Compiles Services to iptables rules that are equivalent to the nftables rules, for kernels without nftables. */
+/**
+ * Compiles Services to iptables rules that are equivalent to the nftables rules, for kernels without
+ * nftables.
+ */
 export function compileIptables(ports: readonly ServicePort[], settings: ProxySettings): IptablesRules {
   const { clusterCidr, serviceCidr } = settings;
   const services: string[] = [];
@@ -82,7 +91,8 @@ export function compileIptables(ports: readonly ServicePort[], settings: ProxySe
   const filter = new Map([
     [
       'KUBE-REFUSE',
-      // Drops the packets that were marked for dropping in the nat table, and rejects traffic to unassigned addresses in the Service range.
+      // Drops the packets that were marked for dropping in the nat table, and rejects traffic to unassigned
+      // addresses in the Service range.
       ['-m mark --mark 0x8000/0x8000 -j DROP', ...refused, `-d ${serviceCidr} -j REJECT`],
     ],
   ]);
@@ -128,7 +138,10 @@ function addExternal(
   ]);
 }
 
-/** Returns rules that send clients with session affinity to their previous endpoint, and distribute all other clients evenly at random. */
+/**
+ * Returns rules that send clients with session affinity to their previous endpoint, and distribute all other
+ * clients evenly at random.
+ */
 function spread(targets: readonly Target[], name: string, port: ServicePort): string[] {
   const { affinitySeconds } = port;
   const chains = targets.map((target) => ({
@@ -170,8 +183,8 @@ function endpointRules(
 }
 
 /**
- * Returns the `iptables-restore --noflush` script that changes the rules from `before` to `after`. Changed chains are rewritten, and unused
- * chains are deleted.
+ * Returns the `iptables-restore --noflush` script that changes the rules from `before` to `after`. Changed
+ * chains are rewritten, and unused chains are deleted.
  */
 export function restoreScript(before: IptablesRules | undefined, after: IptablesRules): string {
   const sections = (['nat', 'filter'] as const).map((table) => {

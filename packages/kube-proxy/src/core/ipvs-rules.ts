@@ -6,9 +6,9 @@ import { dropsInternal, isWithin } from '@kubelab/api/service-ports';
 export const IPVS_TABLES = { IPv4: 'ip kube-ipvs', IPv6: 'ip6 kube-ipvs' } as const;
 
 /**
- * Compiles the nftables rules that IPVS mode needs, because IPVS itself only chooses the endpoint. The rules masquerade, enforce source
- * ranges, and refuse connections that match no virtual server. Only the source range rules grow with the number of Services. Upstream uses
- * iptables and ipsets for this.
+ * Compiles the nftables rules that IPVS mode needs, because IPVS itself only chooses the endpoint. The rules
+ * masquerade, enforce source ranges, and refuse connections that match no virtual server. Only the source
+ * range rules grow with the number of Services. Upstream uses iptables and ipsets for this.
  */
 export function compileIpvsRules(
   servers: readonly VirtualServer[],
@@ -44,8 +44,9 @@ export function compileIpvsRules(
     `${destination} @masqueraded ${MASQUERADE}`,
     ...(bridgeBypass ? [`${ip} saddr ${clusterCidr} ${destination} @virtual-servers ${MASQUERADE}`] : []),
   ];
-  // Connections from the node itself have the Service's address as their source. Source ranges are therefore checked against the node's
-  // addresses instead. These connections are also masqueraded, so that replies return to the node.
+  // Connections from the node itself have the Service's address as their source. Source ranges are therefore
+  // checked against the node's addresses instead. These connections are also masqueraded, so that replies
+  // return to the node.
   const output = [
     'type nat hook output priority -100;',
     `${destination} @dropped-cluster-ips drop`,
@@ -54,8 +55,8 @@ export function compileIpvsRules(
       .map(({ match }) => `${match} drop`),
     `${destination} @virtual-servers ${MASQUERADE}`,
   ];
-  // Reject traffic to a Service address that matches no virtual server. The address is bound to the node, so the node's own servers would
-  // otherwise answer.
+  // Reject traffic to a Service address that matches no virtual server. The address is bound to the node, so
+  // the node's own servers would otherwise answer.
   const refuse = [
     `${destination} @virtual-servers return`,
     `${ip} daddr @bound-addresses reject`,

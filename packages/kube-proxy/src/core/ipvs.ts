@@ -10,11 +10,17 @@ import {
 
 export interface IpvsSettings extends ProxySettings {
   readonly scheduler: string;
-  /** The node's addresses of this family with their prefix lengths, such as `10.89.1.101/24`. Node ports are open on these. */
+  /**
+   * The node's addresses of this family with their prefix lengths, such as `10.89.1.101/24`. Node ports are
+   * open on these.
+   */
   readonly nodeNetworks: readonly string[];
 }
 
-/** An address and a port at which the kernel balances connections over endpoints, which IPVS calls real servers. */
+/**
+ * An address and a port at which the kernel balances connections over endpoints, which IPVS calls real
+ * servers.
+ */
 export interface VirtualServer {
   readonly kind: 'cluster-ip' | 'external' | 'node-port';
   readonly address: string;
@@ -23,7 +29,10 @@ export interface VirtualServer {
   readonly service: ServicePort;
 }
 
-/** Returns one virtual server for each address of each port, keyed by its `ipvsadm` name. If two have the same name, the last one wins. */
+/**
+ * Returns one virtual server for each address of each port, keyed by its `ipvsadm` name. If two have the same
+ * name, the last one wins.
+ */
 export function virtualServers(
   ports: readonly ServicePort[],
   { nodeNetworks }: IpvsSettings,
@@ -38,8 +47,8 @@ export function virtualServers(
         targets,
         service,
       });
-    // Use all endpoints if this node has no local one, so that pods can still connect. IPVS cannot choose different endpoints for pods and
-    // external clients.
+    // Use all endpoints if this node has no local one, so that pods can still connect. IPVS cannot choose
+    // different endpoints for pods and external clients.
     const external = service.external.length > 0 ? service.external : service.everywhere;
     for (const address of service.addresses) add('cluster-ip', address, service.port, service.internal);
     for (const address of service.externalAddresses) add('external', address, service.port, external);
@@ -50,8 +59,9 @@ export function virtualServers(
 }
 
 /**
- * Returns the Service addresses that the node must bind, because IPVS only sees packets addressed to the node itself. IPVS-2: `externalIPs`
- * in the node's own subnet are not bound. Such an address belongs to a neighbouring machine, which the node could then no longer reach.
+ * Returns the Service addresses that the node must bind, because IPVS only sees packets addressed to the node
+ * itself. IPVS-2: `externalIPs` in the node's own subnet are not bound. Such an address belongs to a
+ * neighbouring machine, which the node could then no longer reach.
  */
 export function boundAddresses(
   servers: Iterable<VirtualServer>,
@@ -97,8 +107,8 @@ export function listedServers(listing: string, family: IpFamily): Map<string, Li
 }
 
 /**
- * Returns the `ipvsadm --restore` script that updates the kernel's virtual servers to match `wanted`. IPVS-1: a removed endpoint gets no
- * new connections, but keeps its TCP connections until they close.
+ * Returns the `ipvsadm --restore` script that updates the kernel's virtual servers to match `wanted`. IPVS-1:
+ * a removed endpoint gets no new connections, but keeps its TCP connections until they close.
  */
 export function ipvsScript(
   listed: ReadonlyMap<string, ListedServer>,

@@ -29,7 +29,8 @@ export interface PolicyInput extends PolicySubjects {
 /**
  * Compiles NetworkPolicies into rules for the pods of one node.
  * Invariants
- *   POLICY-1  if no policy selects a pod for a direction (ingress or egress), the pod has no rule for that direction
+ *   POLICY-1  if no policy selects a pod for a direction (ingress or egress), the pod has no rule for that
+ *             direction
  *   POLICY-2  a connection is allowed if at least one policy allows it
  *   POLICY-3  replies on an allowed connection pass, and a pod can always reach itself
  *   POLICY-4  a node can always reach its own pods
@@ -97,8 +98,8 @@ class PolicyCompiler {
       known.push(
         'icmpv6 type { nd-neighbor-solicit, nd-neighbor-advert, nd-router-solicit, nd-router-advert } accept',
       );
-    // Use separate base chains for the sender's egress rules and the receiver's ingress rules. Both must allow a connection, and "accept"
-    // only ends the current base chain.
+    // Use separate base chains for the sender's egress rules and the receiver's ingress rules. Both must
+    // allow a connection, and "accept" only ends the current base chain.
     this.#chains.set('from-pods', [
       'type filter hook forward priority -20;',
       ...known,
@@ -110,7 +111,8 @@ class PolicyCompiler {
       `${ip} daddr vmap @ingress-pods`,
     ]);
     // Apply egress policies to the ports of cluster DNS and the ingress controller on this node, because
-    // NetworkPolicies assume that both run in pods. All other connections from a pod to its own node are allowed.
+    // NetworkPolicies assume that both run in pods. All other connections from a pod to its own node are
+    // allowed.
     this.#chains.set('to-node', [
       // IPVS rewrites the destination at priority 99, so this chain must run after that.
       `type filter hook input priority ${hasIpvs ? 110 : -20};`,
@@ -118,9 +120,10 @@ class PolicyCompiler {
       `${ip} daddr @dns-servers meta l4proto { tcp, udp } th dport { 53, 9153 } ${ip} saddr vmap @egress-pods`,
       `meta l4proto . th dport @ingress-ports ${ip} saddr vmap @egress-pods`,
     ]);
-    // The ingress controller on this node connects to pods from the node's address. Apply NetworkPolicy ingress rules to these connections,
-    // just as to those from ingress controllers on other nodes. The node's other connections to its own pods are always allowed, because
-    // they come from the bridge's address or go through a Service. If a CNI plugin uses no bridge, the kubelet's probes may come from the
+    // The ingress controller on this node connects to pods from the node's address. Apply NetworkPolicy
+    // ingress rules to these connections, just as to those from ingress controllers on other nodes. The
+    // node's other connections to its own pods are always allowed, because they come from the bridge's
+    // address or go through a Service. If a CNI plugin uses no bridge, the kubelet's probes may come from the
     // node's address too, so everything from this node is allowed.
     this.#chains.set('from-ingress', [
       'type filter hook output priority -10;',
@@ -139,8 +142,8 @@ class PolicyCompiler {
 
   // #region pod-chains
   /**
-   * Builds the chain for each selected pod and returns the verdicts by pod address. Pods that are selected by the same policies share a
-   * chain.
+   * Builds the chain for each selected pod and returns the verdicts by pod address. Pods that are selected by
+   * the same policies share a chain.
    */
   #podChains(direction: Direction): Map<string, string> {
     const verdicts = new Map<string, string>();
@@ -194,8 +197,8 @@ class PolicyCompiler {
     const isDns = direction === 'ingress' && this.#model.selectsBuiltIn(namespace, peer, DNS_LABELS);
     const fromDns = isDns ? [`${this.#ip} saddr @dns-servers th dport 53 `] : [];
     if (!hasNodes) return [match, ...fromDns];
-    // The ingress controller connects to the pod's own address. What comes from a node to a host port or a node
-    // port here is another client, such as a masqueraded pod.
+    // The ingress controller connects to the pod's own address. What comes from a node to a host port or a
+    // node port here is another client, such as a masqueraded pod.
     return [`${match}${this.#ip} saddr != @nodes `, `${match}ct status & dnat == 0 `, ...fromDns];
   }
 
@@ -204,7 +207,8 @@ class PolicyCompiler {
     if (port === undefined) return `meta l4proto ${kind} `;
     if (typeof port === 'number')
       return `meta l4proto ${kind} th dport ${endPort === undefined ? port : `${port}-${endPort}`} `;
-    // Match a named port with a set of address and port pairs, because pods may use different numbers for the same name.
+    // Match a named port with a set of address and port pairs, because pods may use different numbers for the
+    // same name.
     const name = `named-${kind}-${port}`;
     if (!this.#sets.has(name)) {
       const elements = this.#model.portsNamed(protocol, port).map((pair) => pair.join(' . '));

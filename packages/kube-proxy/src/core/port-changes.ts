@@ -10,14 +10,15 @@ import { diffScript, type MapSpec, type RuleSet } from './ruleset.ts';
 import type { ServicePort } from '@kubelab/api/service-ports';
 
 /**
- * The name of the hairpin set. It is the only set in which Services can share elements, because a pod can be an endpoint of several
- * Services.
+ * The name of the hairpin set. It is the only set in which Services can share elements, because a pod can be
+ * an endpoint of several Services.
  */
 const SHARED_SET = 'itself';
 
 /**
- * RULES-3: returns the script that updates the rules from the `before` ports to the `after` ports. Usually only one of many Services has
- * changed, so only the ports that differ are compiled and compared. Unchanged ports are the same objects in both lists.
+ * RULES-3: returns the script that updates the rules from the `before` ports to the `after` ports. Usually
+ * only one of many Services has changed, so only the ports that differ are compiled and compared. Unchanged
+ * ports are the same objects in both lists.
  */
 export function changeScript(
   table: string,
@@ -32,8 +33,8 @@ export function changeScript(
   if (gone.length + come.length === 0) return '';
   const kept = after.filter((port) => !added.has(port)).map((port) => cachedPortRules(port, settings));
   const changed = [...gone, ...come].map((port) => cachedPortRules(port, settings));
-  // If a changed port shares an external address with an unchanged port, the last Service in the list gets the address. To handle this,
-  // diff the rules of all ports, not only the changed ones.
+  // If a changed port shares an external address with an unchanged port, the last Service in the list gets
+  // the address. To handle this, diff the rules of all ports, not only the changed ones.
   if (shareKeys(kept, new Set(changed.flatMap(keysOf))))
     return diffScript(table, compileRules(before, settings), compileRules(after, settings));
   const elsewhere = sharedEndpoints(kept, new Set(changed.flatMap(({ endpoints }) => endpoints)));
@@ -77,8 +78,8 @@ function sharedEndpoints(kept: readonly PortRules[], addresses: ReadonlySet<stri
 }
 
 /**
- * Removes from `rules` the nftables set elements that an unchanged Service port also uses (`elsewhere`). The update script must neither
- * delete nor add those elements.
+ * Removes from `rules` the nftables set elements that an unchanged Service port also uses (`elsewhere`). The
+ * update script must neither delete nor add those elements.
  */
 function withoutShared(rules: RuleSet, elsewhere: ReadonlySet<string>): RuleSet {
   const spec = rules.maps.get(SHARED_SET);

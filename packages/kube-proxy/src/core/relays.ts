@@ -22,10 +22,11 @@ export interface Relays {
 }
 
 /**
- * Compiles Services into userspace relays, which are used if the kernel has no packet filtering. The node binds the Service addresses, and
- * this process forwards the data.
+ * Compiles Services into userspace relays, which are used if the kernel has no packet filtering. The node
+ * binds the Service addresses, and this process forwards the data.
  *
- * Endpoints see the node's address instead of the client's. SCTP is not supported, because Node.js has no SCTP sockets.
+ * Endpoints see the node's address instead of the client's. SCTP is not supported, because Node.js has no
+ * SCTP sockets.
  */
 export function compileRelays(ports: readonly ServicePort[], family: IpFamily = 'IPv4'): Relays {
   const relays = new Map<string, Relay>();

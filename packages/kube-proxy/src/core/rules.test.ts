@@ -201,7 +201,10 @@ suite('Service ports and their targets', () => {
   });
 });
 
-/** Applies a script to a model of the kernel's table. The model rejects the same invalid operations as the kernel. */
+/**
+ * Applies a script to a model of the kernel's table. The model rejects the same invalid operations as the
+ * kernel.
+ */
 function applyTo(before: RuleSet, script: string): RuleSet {
   const chains = new Map<string, string[]>([...before.chains].map(([name, rules]) => [name, [...rules]]));
   const sets = new Map(before.sets);
@@ -299,7 +302,8 @@ suite('rule sets', () => {
   });
 
   test('RULES-3 the incremental script for changed ports reaches the same state as a full sync', async () => {
-    // A port that does not change between steps keeps its object identity. Some ports share endpoints, and some share an external address.
+    // A port that does not change between steps keeps its object identity. Some ports share endpoints, and
+    // some share an external address.
     const steps = fc.array(fc.tuple(portsArbitrary, fc.nat(4), fc.boolean()), { minLength: 2, maxLength: 4 });
     await fc.assert(
       fc.property(steps, (list) => {

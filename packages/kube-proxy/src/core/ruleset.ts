@@ -1,6 +1,7 @@
 /**
- * Represents the objects of one nftables table as data, and turns the difference between two tables into a script for `nft -f`. The kernel
- * applies the script as one transaction. Applying only the difference preserves the kernel's session affinity state.
+ * Represents the objects of one nftables table as data, and turns the difference between two tables into a
+ * script for `nft -f`. The kernel applies the script as one transaction. Applying only the difference
+ * preserves the kernel's session affinity state.
  *
  * In Kubernetes: the `knftables.Transaction` that `syncProxyRules` builds in pkg/proxy/nftables/proxier.go.
  */
@@ -8,13 +9,13 @@ export interface RuleSet {
   /** The rules of each chain in order. If the first one starts with `type `, the chain is a base chain. */
   readonly chains: ReadonlyMap<string, readonly string[]>;
   /**
-   * The definition of each set (`type ipv4_addr; flags dynamic,timeout; timeout 10800s;`). The definition for a given name never changes.
-   * The kernel adds the elements.
+   * The definition of each set (`type ipv4_addr; flags dynamic,timeout; timeout 10800s;`). The definition for
+   * a given name never changes. The kernel adds the elements.
    */
   readonly sets: ReadonlyMap<string, string>;
   /**
-   * The maps and plain sets, by name. A map element has a value such as `goto service-…`, and the value of a set
-   * element is an empty string. Either may begin with a comment: `comment "…"`, or `comment "…" : drop`.
+   * The maps and plain sets, by name. A map element has a value such as `goto service-…`, and the value of a
+   * set element is an empty string. Either may begin with a comment: `comment "…"`, or `comment "…" : drop`.
    */
   readonly maps: ReadonlyMap<string, MapSpec>;
 }
@@ -46,9 +47,9 @@ export function fullScript(table: string, rules: RuleSet): string {
 }
 
 /**
- * Returns a script that applies the difference between two tables. RULES-1: the script is empty if they are equal, so a second sync changes
- * nothing. RULES-2: no command refers to a missing object. New chains are declared first, and a chain is only deleted after the rules and
- * elements that refer to it.
+ * Returns a script that applies the difference between two tables. RULES-1: the script is empty if they are
+ * equal, so a second sync changes nothing. RULES-2: no command refers to a missing object. New chains are
+ * declared first, and a chain is only deleted after the rules and elements that refer to it.
  */
 export function diffScript(table: string, before: RuleSet, after: RuleSet): string {
   const added: string[] = [];

@@ -8,12 +8,14 @@ export interface UdpFlow {
   readonly endpoint: Target;
 }
 
-/** The endpoints to which UDP flows may be sent, keyed by a Service's `address:port` or by node port number. */
+/**
+ * The endpoints to which UDP flows may be sent, keyed by a Service's `address:port` or by node port number.
+ */
 export type UdpEndpoints = ReadonlyMap<string, ReadonlySet<string>>;
 
 /**
- * Returns the endpoints of the UDP ports that were added, changed or removed. Ports are compared by identity, because an unchanged port is
- * the same object in both lists.
+ * Returns the endpoints of the UDP ports that were added, changed or removed. Ports are compared by identity,
+ * because an unchanged port is the same object in both lists.
  */
 export function changedUdp(before: readonly ServicePort[], after: readonly ServicePort[]): UdpEndpoints {
   const isUdp = ({ protocol }: ServicePort) => protocol === 'udp';
@@ -29,8 +31,9 @@ export function changedUdp(before: readonly ServicePort[], after: readonly Servi
 }
 
 /**
- * PROXY-5: parses the output of `conntrack -L` and returns the stale UDP flows. A flow is stale if the kernel still sends it to an address
- * that is not an endpoint of its Service. Flows that differ only in their client are returned once.
+ * PROXY-5: parses the output of `conntrack -L` and returns the stale UDP flows. A flow is stale if the kernel
+ * still sends it to an address that is not an endpoint of its Service. Flows that differ only in their client
+ * are returned once.
  */
 export function staleFlows(listing: string, endpoints: UdpEndpoints): UdpFlow[] {
   const stale = new Map<string, UdpFlow>();

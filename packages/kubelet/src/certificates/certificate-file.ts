@@ -7,14 +7,20 @@ import { readState, writeState } from '../files.ts';
 /** A certificate with its key, both in one PEM file as in upstream's kubelet. */
 export interface CertificateFile {
   readonly path: string;
-  /** The whole file. It can be passed as either the certificate or the key, because each reader picks the part that it needs. */
+  /**
+   * The whole file. It can be passed as either the certificate or the key, because each reader picks the part
+   * that it needs.
+   */
   readonly pem: string;
   readonly subject: string;
   readonly notBeforeMs: number;
   readonly notAfterMs: number;
 }
 
-/** Reads a certificate file. Returns undefined if there is no valid certificate, so that the caller requests a new one. */
+/**
+ * Reads a certificate file. Returns undefined if there is no valid certificate, so that the caller requests a
+ * new one.
+ */
 export async function readCertificateFile(path: string): Promise<CertificateFile | undefined> {
   const pem = await readState(path);
   return pem === undefined ? undefined : attempt(() => describe(path, pem));

@@ -45,7 +45,8 @@ suite('kubelet certificates', async () => {
       request,
     } as const;
     rotation = rotate({ ...options, onRenewed: (one) => issued.push(one) }, undefined, stopper.signal);
-    // Act as the signer, and issue certificates that expire almost immediately, so that the kubelet has to request the next one.
+    // Act as the signer, and issue certificates that expire almost immediately, so that the kubelet has to
+    // request the next one.
     await eventually('two certificates', async () => {
       for (const one of (await client.list(CertificateSigningRequest)).items) {
         if (one.status?.certificate !== undefined) continue;

@@ -21,7 +21,9 @@ interface Identity {
   readonly certificate: CertificateFile | undefined;
 }
 
-/** Creates a client that uses the node's credentials and switches to the new certificate after each renewal. */
+/**
+ * Creates a client that uses the node's credentials and switches to the new certificate after each renewal.
+ */
 export async function connectAsNode(context: Context, { certDir, nodeName }: NodeFacts): Promise<KubeClient> {
   const { flags, clock, log, random, metrics, signal } = context;
   const path = join(certDir, 'kubelet-client-current.pem');
@@ -39,8 +41,8 @@ export async function connectAsNode(context: Context, { certDir, nodeName }: Nod
 }
 
 /**
- * Determines this kubelet's credentials. A joining node only has a token, which it uses to request its first certificate (TLS bootstrap). A
- * renewed certificate takes precedence over the one in the kubeconfig.
+ * Determines this kubelet's credentials. A joining node only has a token, which it uses to request its first
+ * certificate (TLS bootstrap). A renewed certificate takes precedence over the one in the kubeconfig.
  */
 async function clientIdentity(context: Context, wanted: WantedCertificate): Promise<Identity> {
   const { kubeconfig, 'bootstrap-kubeconfig': bootstrapKubeconfig, master: servers } = context.flags;
@@ -84,7 +86,10 @@ async function bootstrap(context: Context, wanted: WantedCertificate, file: stri
   await writeFile(flags.kubeconfig, joinedKubeconfig(config, wanted.path), { mode: 0o600, flush: true });
 }
 
-/** Builds the kubeconfig that a node uses after TLS bootstrap. It refers to the certificate by path, so it stays valid after a renewal. */
+/**
+ * Builds the kubeconfig that a node uses after TLS bootstrap. It refers to the certificate by path, so it
+ * stays valid after a renewal.
+ */
 function joinedKubeconfig({ servers, ca, serverName }: ClientConfig, certificateFile: string): string {
   return kubeconfigText({
     cluster: 'lab',

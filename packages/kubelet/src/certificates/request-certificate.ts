@@ -13,7 +13,10 @@ export interface WantedCertificate {
 }
 
 const POLL_MS = 250;
-/** How long to wait for approval, which may be manual. After this time the kubelet creates a new request, as in upstream. */
+/**
+ * How long to wait for approval, which may be manual. After this time the kubelet creates a new request, as
+ * in upstream.
+ */
 const PATIENCE_MS = 15 * 60_000;
 
 /** Requests a certificate for a new key from the cluster's signer, and waits until it is issued. */

@@ -34,7 +34,9 @@ const CHECK_MS = 60_000;
 const RETRY_MS_MIN = 2000;
 const RETRY_MS_MAX = 10 * 60_000;
 
-/** Keeps renewing the certificate before it expires. If there is no certificate yet, requests one immediately. */
+/**
+ * Keeps renewing the certificate before it expires. If there is no certificate yet, requests one immediately.
+ */
 export async function rotate(
   options: RotationOptions,
   first: CertificateFile | undefined,
@@ -68,8 +70,8 @@ export async function rotate(
 }
 
 /**
- * As in upstream, a certificate is renewed at a random point between 70 and 90 percent of its lifetime, so that nodes that joined together
- * do not renew at the same time.
+ * As in upstream, a certificate is renewed at a random point between 70 and 90 percent of its lifetime, so
+ * that nodes that joined together do not renew at the same time.
  */
 const SHARE_MIN = 0.7;
 const SHARE_SPREAD = 0.2;

@@ -40,7 +40,10 @@ export async function servingCertificate(options: ServingOptions): Promise<void>
   });
 }
 
-/** Returns the host names and IP addresses in the Node's status. The approver checks the certificate request against them. */
+/**
+ * Returns the host names and IP addresses in the Node's status. The approver checks the certificate request
+ * against them.
+ */
 async function ownNames({ client, nodeName, clock, signal }: ServingOptions) {
   for (;;) {
     const node = await client.get(Node, { name: nodeName }).catch(harmless('the loop asks again'));

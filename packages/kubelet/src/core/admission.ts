@@ -8,13 +8,16 @@ import type { NodeObject, PodObject } from './types.ts';
 export interface Refusal {
   readonly reason: string;
   readonly message: string;
-  /** True if a running pod is stopped through no fault of its own. Only such a pod gets the condition `DisruptionTarget`. */
+  /**
+   * True if a running pod is stopped through no fault of its own. Only such a pod gets the condition
+   * `DisruptionTarget`.
+   */
   readonly isDisruption?: boolean;
 }
 
 /**
- * Returns the reason to reject the pod, or undefined to admit it. `others` are the node's admitted pods that have not terminated.
- * A critical pod is also admitted if preempting some of them would make room for it.
+ * Returns the reason to reject the pod, or undefined to admit it. `others` are the node's admitted pods that
+ * have not terminated. A critical pod is also admitted if preempting some of them would make room for it.
  */
 export function admit(
   pod: PodObject,

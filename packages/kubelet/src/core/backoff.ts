@@ -1,6 +1,7 @@
 /**
- * The same back-off as upstream. There is no delay after the first failure. Then the delay starts at 10 s and doubles with each failure, up
- * to 5 min. It is reset once twice the maximum delay has passed without a failure. This module is pure: the caller passes in the time.
+ * The same back-off as upstream. There is no delay after the first failure. Then the delay starts at 10 s and
+ * doubles with each failure, up to 5 min. It is reset once twice the maximum delay has passed without a
+ * failure. This module is pure: the caller passes in the time.
  */
 const INITIAL_MS = 10_000;
 const MAX_MS = 300_000;

@@ -1,6 +1,6 @@
 /**
- * Limits a container's Linux capabilities to those that its node has. The runtime would refuse to start a container that requests a
- * capability that the node lacks.
+ * Limits a container's Linux capabilities to those that its node has. The runtime would refuse to start a
+ * container that requests a capability that the node lacks.
  */
 import type { ContainerSecurity } from './runtime.ts';
 
@@ -18,7 +18,10 @@ const DEFAULTS = (
   'AUDIT_WRITE SETFCAP'
 ).split(' ');
 
-/** Parses the capability bounding set from the text of `/proc/self/status`. Returns undefined if the text has no `CapBnd` line. */
+/**
+ * Parses the capability bounding set from the text of `/proc/self/status`. Returns undefined if the text has
+ * no `CapBnd` line.
+ */
 export function boundingSet(status: string): string[] | undefined {
   const digits = /^CapBnd:\s*([0-9a-f]+)$/m.exec(status)?.[1];
   if (digits === undefined) return undefined;
@@ -37,8 +40,8 @@ export interface FittedCapabilities {
 }
 
 /**
- * Limits the requested capabilities to the `available` ones. Unknown names are passed on to the runtime. If a name is both added and
- * dropped, the drop wins, as in containerd.
+ * Limits the requested capabilities to the `available` ones. Unknown names are passed on to the runtime. If a
+ * name is both added and dropped, the drop wins, as in containerd.
  */
 export function fitCapabilities(request: Request, available: readonly string[]): FittedCapabilities {
   const [added, dropped] = [request.capabilitiesAdd.map(plainName), request.capabilitiesDrop.map(plainName)];
@@ -48,8 +51,8 @@ export function fitCapabilities(request: Request, available: readonly string[]):
   const without = (given: readonly string[], names: readonly string[]) =>
     given.filter((name) => !names.includes(plainName(name)));
   const named = missing.filter((name) => added.includes(name));
-  // There is no need to drop a capability that the node lacks, unless it is one of the runtime's defaults. The runtime may have more
-  // capabilities than the kubelet does, so it might still grant its defaults.
+  // There is no need to drop a capability that the node lacks, unless it is one of the runtime's defaults.
+  // The runtime may have more capabilities than the kubelet does, so it might still grant its defaults.
   const needNoDrop = missing.filter((name) => !DEFAULTS.includes(name));
   return {
     lists: {

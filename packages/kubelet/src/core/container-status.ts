@@ -43,7 +43,9 @@ export interface ContainerStatusInput {
   readonly isFinished: boolean;
   /** True while a `RestartAllContainers` rule is removing the pod's existing containers. */
   readonly restartsAll?: boolean;
-  /** The resources that are in effect for running containers, which lag behind those in `pod` during a resize. */
+  /**
+   * The resources that are in effect for running containers, which lag behind those in `pod` during a resize.
+   */
   readonly applied?: Allocation | undefined;
   /** `docker` */
   readonly scheme: string;
@@ -81,7 +83,8 @@ function statusOfRun(input: ContainerStatusInput, run: ContainerRecord): Contain
     lastState: (waits ? terminated : lastState) ?? {},
     ready,
     restartCount: Math.max(run.attempt, previous?.restartCount ?? 0),
-    // Use the image name from the pod's spec if the engine reports either an empty name or kubelab's internal `by-digest:` name.
+    // Use the image name from the pod's spec if the engine reports either an empty name or kubelab's internal
+    // `by-digest:` name.
     image: run.image === '' || run.image.includes('by-digest:') ? (container.spec.image ?? '') : run.image,
     imageID: run.imageId,
     containerID: `${input.scheme}://${run.id}`,
@@ -151,7 +154,10 @@ function statusWithoutRun(input: ContainerStatusInput): ContainerStatus {
   };
 }
 
-/** Returns the status of the container's volume mounts, including whether each read-only mount is recursively read-only. */
+/**
+ * Returns the status of the container's volume mounts, including whether each read-only mount is recursively
+ * read-only.
+ */
 function volumeMountsOf({
   container,
   hasRecursiveReadOnly = false,
@@ -194,7 +200,10 @@ function terminatedState(input: ContainerStatusInput, run: ContainerRecord): Con
   };
 }
 
-/** Returns the reason for a container's termination. Docker and CRI runtimes use different reasons for a container that could not start. */
+/**
+ * Returns the reason for a container's termination. Docker and CRI runtimes use different reasons for a
+ * container that could not start.
+ */
 function terminatedReason(run: ContainerRecord, scheme: string): string {
   if (run.oomKilled === true) return 'OOMKilled';
   if (run.isLost === true) return 'Unknown';
@@ -203,7 +212,8 @@ function terminatedReason(run: ContainerRecord, scheme: string): string {
 }
 
 /**
- * Returns how the container's previous run ended, according to the last reported status. Used when the run is not recorded anywhere else.
+ * Returns how the container's previous run ended, according to the last reported status. Used when the run is
+ * not recorded anywhere else.
  */
 function lastStateFromStatus(input: ContainerStatusInput, run: ContainerRecord): ContainerState | undefined {
   const { previous } = input;

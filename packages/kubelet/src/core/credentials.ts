@@ -1,4 +1,6 @@
-/** Finds the image pull secrets of a pod that apply to an image. Upstream: `credentialprovider/keyring.go`. */
+/**
+ * Finds the image pull secrets of a pod that apply to an image. Upstream: `credentialprovider/keyring.go`.
+ */
 import { registryOf } from './image-names.ts';
 import type { RegistryCredentials } from './runtime.ts';
 
@@ -13,7 +15,10 @@ export type Auths = Readonly<Record<string, AuthEntry>>;
 /** The names under which Docker Hub appears in Docker config files. */
 const HUB_KEYS = new Set(['index.docker.io', 'docker.io', 'registry-1.docker.io']);
 
-/** Parses the content of a secret: `.dockerconfigjson` contains `auths`, the older `.dockercfg` only the entries themselves. */
+/**
+ * Parses the content of a secret: `.dockerconfigjson` contains `auths`, the older `.dockercfg` only the
+ * entries themselves.
+ */
 export function parseDockerConfig(bytes: Uint8Array): Auths {
   const config = JSON.parse(new TextDecoder().decode(bytes)) as { auths?: Auths } & Auths;
   return config.auths ?? config;
@@ -28,7 +33,10 @@ export interface PullSecret {
   readonly credentials: RegistryCredentials;
 }
 
-/** Returns all credentials that match an image, most specific first. The caller tries them until one is accepted. */
+/**
+ * Returns all credentials that match an image, most specific first. The caller tries them until one is
+ * accepted.
+ */
 export function credentialsFor(
   image: string,
   secrets: readonly { readonly uid: string; readonly auths: Auths }[],
@@ -48,8 +56,8 @@ export function credentialsFor(
 }
 
 /**
- * Removes the scheme and API version from a registry address, so `https://host/v1/` becomes `host`. Other paths, as in `host/org`, are
- * kept.
+ * Removes the scheme and API version from a registry address, so `https://host/v1/` becomes `host`. Other
+ * paths, as in `host/org`, are kept.
  */
 function patternOf(server: string): string {
   return server
@@ -66,7 +74,10 @@ export function matchesImage(pattern: string, image: string): boolean {
   return (HUB_KEYS.has(registry) && HUB_KEYS.has(patternHost)) || hostMatches(patternHost, registry);
 }
 
-/** Reports whether a host matches a pattern. Each `*` in `*.example.com` matches exactly one label, and the ports must be equal. */
+/**
+ * Reports whether a host matches a pattern. Each `*` in `*.example.com` matches exactly one label, and the
+ * ports must be equal.
+ */
 function hostMatches(pattern: string, host: string): boolean {
   const [patternName = '', patternPort = ''] = pattern.split(':');
   const [name = '', port = ''] = host.split(':');

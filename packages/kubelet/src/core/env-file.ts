@@ -1,8 +1,11 @@
-/** Parses the environment files that `fileKeyRef` refers to: lines of the form `NAME='value'`, which a POSIX shell reads the same way. */
+/**
+ * Parses the environment files that `fileKeyRef` refers to: lines of the form `NAME='value'`, which a POSIX
+ * shell reads the same way.
+ */
 
 /**
- * Returns the first value of `key`, or '' if the file has none. Throws if the text before that value is malformed. Errors name only the
- * line, because they end up in events, and the file may contain secrets.
+ * Returns the first value of `key`, or '' if the file has none. Throws if the text before that value is
+ * malformed. Errors name only the line, because they end up in events, and the file may contain secrets.
  */
 export function envFileValue(text: string, key: string): string {
   const lines = text.split(/\r?\n/);

@@ -1,8 +1,9 @@
 /**
- * Computes a container's environment variables, like upstream's `makeEnvironmentVariables`. It does no I/O, so the caller supplies the
- * contents of ConfigMaps, Secrets and environment files.
+ * Computes a container's environment variables, like upstream's `makeEnvironmentVariables`. It does no I/O,
+ * so the caller supplies the contents of ConfigMaps, Secrets and environment files.
  *
- * `env` overrides `envFrom`, which overrides the Service variables. `$(NAME)` can only refer to a variable that was defined earlier.
+ * `env` overrides `envFrom`, which overrides the Service variables. `$(NAME)` can only refer to a variable
+ * that was defined earlier.
  */
 import { Buffer } from 'node:buffer';
 import { errorMessage } from '@kubelab/component-base';
@@ -22,11 +23,16 @@ export interface EnvInput {
   readonly services: ReadonlyMap<string, string>;
   readonly objects: KeyedObjects;
   readonly fields: FieldContext;
-  /** Reads a file in one of the pod's volumes. Undefined if no containers run that could write one; `fileKeyRef` is then ignored. */
+  /**
+   * Reads a file in one of the pod's volumes. Undefined if no containers run that could write one;
+   * `fileKeyRef` is then ignored.
+   */
   readonly readFile?: ((volumeName: string, path: string) => string) | undefined;
 }
 
-/** Thrown if the pod refers to an object that does not exist. It is reported as `CreateContainerConfigError`. */
+/**
+ * Thrown if the pod refers to an object that does not exist. It is reported as `CreateContainerConfigError`.
+ */
 export class ConfigError extends Error {
   override readonly name = 'ConfigError';
 }
@@ -93,7 +99,10 @@ function missing(kind: string, name: string): ConfigError {
   return new ConfigError(`${kind.toLowerCase()} "${name}" not found`);
 }
 
-/** Expands a `subPathExpr`. Throws if a variable is missing or empty, because the result would be a different path. */
+/**
+ * Expands a `subPathExpr`. Throws if a variable is missing or empty, because the result would be a different
+ * path.
+ */
 export function expandPath(text: string, env: ReadonlyMap<string, string>): string {
   const missing = new Set<string>();
   const path = expand(text, (name) => {

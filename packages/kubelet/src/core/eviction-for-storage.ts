@@ -1,4 +1,7 @@
-/** Checks whether a pod writes more to the node's disk than its limits allow. Upstream: `localStorageEviction`. */
+/**
+ * Checks whether a pod writes more to the node's disk than its limits allow. Upstream:
+ * `localStorageEviction`.
+ */
 import { bytesOf, podLimits, quantityOf } from '@kubelab/api';
 import { type PodObject } from './types.ts';
 

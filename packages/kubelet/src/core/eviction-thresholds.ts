@@ -1,5 +1,6 @@
 /**
- * Eviction thresholds, which define when a node is low on a resource, as in `--eviction-hard=memory.available<100Mi,nodefs.available<10%`.
+ * Eviction thresholds, which define when a node is low on a resource, as in
+ * `--eviction-hard=memory.available<100Mi,nodefs.available<10%`.
  */
 import { bytesOf } from '@kubelab/api';
 
@@ -69,8 +70,8 @@ function isSignal(name: string): name is Signal {
 }
 
 /**
- * Parses the soft thresholds. `graceMs` maps each signal to how long its threshold must be exceeded, from values such as
- * `memory.available=1m30s`.
+ * Parses the soft thresholds. `graceMs` maps each signal to how long its threshold must be exceeded, from
+ * values such as `memory.available=1m30s`.
  */
 export function softThresholds(texts: readonly string[], graceMs: ReadonlyMap<string, number>): Threshold[] {
   return parseThresholds('eviction-soft', texts).map((threshold) => {

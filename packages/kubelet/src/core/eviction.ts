@@ -59,7 +59,10 @@ export function pressureOf({ signal }: Threshold): Pressure {
   return RULES[signal].pressure;
 }
 
-/** Returns the threshold to act on first. Memory takes priority, because disk space can be reclaimed without evicting pods. */
+/**
+ * Returns the threshold to act on first. Memory takes priority, because disk space can be reclaimed without
+ * evicting pods.
+ */
 export function mostUrgent(met: readonly MetThreshold[]): MetThreshold | undefined {
   return met.find(({ threshold }) => threshold.signal === 'memory.available') ?? met[0];
 }
@@ -75,8 +78,8 @@ export function isCritical(pod: PodObject): boolean {
 }
 
 /**
- * Sorts pods in eviction order. Pods that use more than they requested come first, then those with lower priority, then those with the
- * highest usage beyond their request.
+ * Sorts pods in eviction order. Pods that use more than they requested come first, then those with lower
+ * priority, then those with the highest usage beyond their request.
  */
 export function rankForEviction(
   pods: readonly PodObject[],
@@ -101,8 +104,8 @@ export function resourceOf({ signal }: Threshold): string {
 }
 
 /**
- * Builds the eviction message, which lists the containers that use more than their requests. It uses upstream's wording, because alerts may
- * match it.
+ * Builds the eviction message, which lists the containers that use more than their requests. It uses
+ * upstream's wording, because alerts may match it.
  */
 export function evictionMessage(
   pod: PodObject,

@@ -1,6 +1,7 @@
 /**
- * Replaces `$(NAME)` with the value of NAME. `$$(NAME)` produces the literal text `$(NAME)`, and unknown names are not replaced. A name
- * ends at the first `)`, so references cannot be nested. Upstream: `k8s.io/kubernetes/third_party/forked/golang/expansion`.
+ * Replaces `$(NAME)` with the value of NAME. `$$(NAME)` produces the literal text `$(NAME)`, and unknown
+ * names are not replaced. A name ends at the first `)`, so references cannot be nested. Upstream:
+ * `k8s.io/kubernetes/third_party/forked/golang/expansion`.
  */
 export function expand(text: string, lookup: (name: string) => string | undefined): string {
   return text.replace(/\$(\$|\(([^)]*)\))/g, (all, what: string, name: string | undefined) => {

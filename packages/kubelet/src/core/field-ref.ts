@@ -63,8 +63,8 @@ function formatMap(map: Readonly<Record<string, string>> | undefined): string {
 }
 
 /**
- * Returns a resource field such as `limits.cpu` in units of the divisor, rounded up. If neither the container nor the pod has a limit, the
- * node's allocatable amount is used.
+ * Returns a resource field such as `limits.cpu` in units of the divisor, rounded up. If neither the container
+ * nor the pod has a limit, the node's allocatable amount is used.
  */
 export function resourceFieldValue(
   { resource, divisor }: ResourceFieldSelector,

@@ -1,17 +1,21 @@
 /**
- * Determines which images and containers can be removed from a node. Upstream: `images/image_gc_manager.go` and `kuberuntime_gc.go`.
+ * Determines which images and containers can be removed from a node. Upstream: `images/image_gc_manager.go`
+ * and `kuberuntime_gc.go`.
  */
 import type { Measurement } from './eviction-thresholds.ts';
 import type { ContainerRecord, ImageInfo } from './runtime.ts';
 
 /**
- * How many runs of each container are kept: the current run and the previous one. The previous run is kept so that its log can still be
- * read.
+ * How many runs of each container are kept: the current run and the previous one. The previous run is kept so
+ * that its log can still be read.
  */
 export const RUNS_KEPT = 2;
 
 export interface ImageGcPolicy {
-  /** If disk usage exceeds this fraction, images are removed until usage is below `lowShare`. A value of 1 disables this. */
+  /**
+   * If disk usage exceeds this fraction, images are removed until usage is below `lowShare`. A value of 1
+   * disables this.
+   */
   readonly highShare: number;
   readonly lowShare: number;
   readonly minAgeMs: number;
@@ -62,8 +66,8 @@ export function imagesToRemove(
 }
 
 /**
- * Returns the exited containers to remove, oldest first, so that at most `max` remain. The latest run of a container is only removed if
- * there are no other runs to remove.
+ * Returns the exited containers to remove, oldest first, so that at most `max` remain. The latest run of a
+ * container is only removed if there are no other runs to remove.
  */
 export function deadContainersToRemove(
   containers: readonly ContainerRecord[],

@@ -12,8 +12,8 @@ const REFERENCE = new RegExp(
 const PATH_CHARS_MAX = 255;
 
 /**
- * Returns the reason why the image name is invalid, or undefined if it is valid. The messages match those of the `distribution` project's
- * parser.
+ * Returns the reason why the image name is invalid, or undefined if it is valid. The messages match those of
+ * the `distribution` project's parser.
  */
 export function imageNameProblem(image: string): string | undefined {
   if (/^[a-f0-9]{64}$/.test(image))
@@ -38,8 +38,8 @@ export function archiveNames(image: string): string[] {
 }
 
 /**
- * Returns the image pull policy. The default is Always for `:latest` or no tag, and IfNotPresent otherwise. Only static pods need this
- * default, because the API server sets the policy of other pods.
+ * Returns the image pull policy. The default is Always for `:latest` or no tag, and IfNotPresent otherwise.
+ * Only static pods need this default, because the API server sets the policy of other pods.
  */
 export function pullPolicyOf(container: {
   readonly image?: string | undefined;

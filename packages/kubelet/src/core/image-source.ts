@@ -2,8 +2,8 @@ import type { Readable } from 'node:stream';
 import type { OnPullProgress } from './runtime.ts';
 
 /**
- * Which images a lookup searches. `loaded` limits it to the images that were loaded into the lab, which are treated as present on every
- * node.
+ * Which images a lookup searches. `loaded` limits it to the images that were loaded into the lab, which are
+ * treated as present on every node.
  */
 export type ImageScope = 'all' | 'loaded';
 
@@ -54,7 +54,10 @@ export interface DownloadOptions {
   readonly onProgress: OnPullProgress;
 }
 
-/** One version of an image, whose files the cache downloads when they are opened. Dispose of it after the pull. */
+/**
+ * One version of an image, whose files the cache downloads when they are opened. Dispose of it after the
+ * pull.
+ */
 export interface CacheDownload extends Disposable {
   /** Aborted with the error if the download fails. */
   readonly failure: AbortSignal;

@@ -1,8 +1,10 @@
 /**
- * Returns the output that a client missed before it attached, which is the prefix of `logged` that is not in `live`.
+ * Returns the output that a client missed before it attached, which is the prefix of `logged` that is not in
+ * `live`.
  *
- * `live` is the output since the client attached. `logged` is the container's log from shortly before the client attached. Either buffer
- * may lack the last few bytes of the other. `hasEnded` means that both are complete.
+ * `live` is the output since the client attached. `logged` is the container's log from shortly before the
+ * client attached. Either buffer may lack the last few bytes of the other. `hasEnded` means that both are
+ * complete.
  */
 export function missedOutput(
   logged: Buffer,
@@ -15,7 +17,10 @@ export function missedOutput(
   return logged.subarray(0, whole >= 0 ? whole : logged.length - overlap(logged, live));
 }
 
-/** Returns the length of the longest suffix of `logged` that is a prefix of `live`, using the Knuth-Morris-Pratt algorithm. */
+/**
+ * Returns the length of the longest suffix of `logged` that is a prefix of `live`, using the
+ * Knuth-Morris-Pratt algorithm.
+ */
 function overlap(logged: Buffer, live: Buffer): number {
   const borders = new Int32Array(live.length);
   for (let i = 1, length = 0; i < live.length; i++) {
@@ -34,8 +39,8 @@ function overlap(logged: Buffer, live: Buffer): number {
 const NEWLINE = 0x0a;
 
 /**
- * Returns how many bytes of `logged` come before the `live` output at its end. If `logged` ends with a newline and `live` does not, the log
- * added that newline, so it is not counted.
+ * Returns how many bytes of `logged` come before the `live` output at its end. If `logged` ends with a
+ * newline and `live` does not, the log added that newline, so it is not counted.
  */
 function lengthBefore(logged: Buffer, live: Buffer): number {
   const hasAddedNewline = logged.at(-1) === NEWLINE && live.at(-1) !== NEWLINE;

@@ -2,7 +2,10 @@ import { fnv1a32 } from '@kubelab/api';
 import type { PodIdentity } from './runtime.ts';
 import type { ContainerSpec } from './types.ts';
 
-/** The labels that a restarted kubelet uses to recognize its containers. The first six are the same as upstream's. */
+/**
+ * The labels that a restarted kubelet uses to recognize its containers. The first six are the same as
+ * upstream's.
+ */
 export const LABEL = {
   podName: 'io.kubernetes.pod.name',
   podNamespace: 'io.kubernetes.pod.namespace',
@@ -11,7 +14,10 @@ export const LABEL = {
   type: 'io.kubernetes.docker.type',
   sandboxId: 'io.kubernetes.sandbox.id',
   hash: 'annotation.io.kubernetes.container.hash',
-  /** The container's node. Several kubelets may share an engine, and each one ignores the containers of the others. */
+  /**
+   * The container's node. Several kubelets may share an engine, and each one ignores the containers of the
+   * others.
+   */
   node: 'kubelab.node',
 } as const;
 

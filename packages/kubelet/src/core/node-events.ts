@@ -1,4 +1,7 @@
-/** Events about the node itself, which `kubectl describe node` lists. Upstream: `nodestatus/setters.go`, `kubelet_node_status.go`. */
+/**
+ * Events about the node itself, which `kubectl describe node` lists. Upstream: `nodestatus/setters.go`,
+ * `kubelet_node_status.go`.
+ */
 import { getCondition } from '@kubelab/api';
 import type { NodeObject } from './types.ts';
 

@@ -1,4 +1,7 @@
-/** Validates the taints and labels of a node as the API server does, so that a mistake is reported before the node tries to register. */
+/**
+ * Validates the taints and labels of a node as the API server does, so that a mistake is reported before the
+ * node tries to register.
+ */
 import { labelKeyErrors, labelValueErrors } from '@kubelab/api';
 
 /** Returns what is wrong with a list of `key=value:effect`. */

@@ -20,7 +20,10 @@ export interface Route {
   readonly via: string;
 }
 
-/** Returns a route for each pod CIDR of the other nodes. A CIDR is skipped if its node has no known address in the same IP family. */
+/**
+ * Returns a route for each pod CIDR of the other nodes. A CIDR is skipped if its node has no known address in
+ * the same IP family.
+ */
 export function wantedRoutes(nodes: readonly NodeObject[], selfName: string): Route[] {
   return nodes.flatMap((node) => {
     if (node.metadata.name === selfName) return [];
@@ -33,9 +36,9 @@ export function wantedRoutes(nodes: readonly NodeObject[], selfName: string): Ro
 }
 
 /**
- * Returns the routes that reject packets for pods whose node is not known yet. The default route would take them
- * to the host, and from there to another lab with the same pod network. A custom pod network gets no such route,
- * because it may contain the host's own network.
+ * Returns the routes that reject packets for pods whose node is not known yet. The default route would take
+ * them to the host, and from there to another lab with the same pod network. A custom pod network gets no
+ * such route, because it may contain the host's own network.
  */
 export function fallbackRoutes(clusterCidr: string): Route[] {
   const cidrs = splitList(clusterCidr);
@@ -56,8 +59,8 @@ export interface RoutePlan {
 }
 
 /**
- * Determines which routes to replace and remove. `current` holds the routes that this kubelet has marked as its own, so other routes are
- * never changed.
+ * Determines which routes to replace and remove. `current` holds the routes that this kubelet has marked as
+ * its own, so other routes are never changed.
  */
 export function planRoutes(wanted: readonly Route[], current: readonly Route[]): RoutePlan {
   const isIn = (list: readonly Route[], route: Route) =>
@@ -97,8 +100,9 @@ export function portMappingsOf(pod: PodObject): PortMapping[] {
 }
 
 /**
- * Returns the node's own addresses, from those of its interfaces by label. kube-proxy also binds the addresses
- * of Services, which host ports must not capture. For IPv6, which has no labels, it uses the prefix /128.
+ * Returns the node's own addresses, from those of its interfaces by label. kube-proxy also binds the
+ * addresses of Services, which host ports must not capture. For IPv6, which has no labels, it uses the prefix
+ * /128.
  */
 export function ownAddresses(
   interfaces: Readonly<Record<string, readonly { readonly cidr: string | null }[] | undefined>>,
@@ -133,9 +137,9 @@ const WORDS = {
 } as const;
 
 /**
- * Returns a script that replaces the kubelet's nftables table in one transaction. The rules forward host ports to pods. They also
- * masquerade all traffic that leaves the pod network, as kind does. Queries to cluster DNS are exempt, so that
- * a server that runs on a node sees its clients as a CoreDNS pod would.
+ * Returns a script that replaces the kubelet's nftables table in one transaction. The rules forward host
+ * ports to pods. They also masquerade all traffic that leaves the pod network, as kind does. Queries to
+ * cluster DNS are exempt, so that a server that runs on a node sees its clients as a CoreDNS pod would.
  */
 export function nftRules(input: RulesInput): string {
   return FAMILIES.flatMap((family) => {
@@ -144,7 +148,10 @@ export function nftRules(input: RulesInput): string {
   }).join('\n');
 }
 
-/** Returns the part of the input that belongs to one IP family. `inside` lists the destinations whose traffic is not masqueraded. */
+/**
+ * Returns the part of the input that belongs to one IP family. `inside` lists the destinations whose traffic
+ * is not masqueraded.
+ */
 function partOf(family: IpFamily, input: RulesInput) {
   const isOfFamily = (address: string) => address !== '' && ipFamilyOf(address) === family;
   const inside = [ofFamily(input.clusterCidr, family) ?? '', WORDS[family].multicast].filter(
@@ -175,7 +182,8 @@ function familyRules(family: IpFamily, podCidr: string, input: RulesInput): stri
     (podIp) => `    ${ip} saddr ${podIp} ${ip} daddr ${podIp} ct status dnat masquerade`,
   );
   const set = `{ ${targets.toSorted().join(', ')} }`;
-  // Requests from 127.0.0.1 are masqueraded, because a pod cannot send its response to the node's loopback address.
+  // Requests from 127.0.0.1 are masqueraded, because a pod cannot send its response to the node's loopback
+  // address.
   const loopback =
     targets.length > 0 && family === 'IPv4'
       ? [`    ip saddr 127.0.0.0/8 ip daddr ${set} ct status dnat masquerade`]

@@ -60,7 +60,10 @@ export interface SystemInfo {
 const IMAGES_MAX = 50;
 const IMAGE_NAMES_MAX = 5;
 
-/** The scheduler and the API server look for these names in `status.declaredFeatures` before they let a pod use the feature. */
+/**
+ * The scheduler and the API server look for these names in `status.declaredFeatures` before they let a pod
+ * use the feature.
+ */
 export const DECLARED_FEATURES: readonly string[] = [
   'ExtendWebSocketsToKubelet',
   'InPlacePodLevelResourcesVerticalScaling',
@@ -69,8 +72,8 @@ export const DECLARED_FEATURES: readonly string[] = [
 ];
 
 /**
- * Returns the extended resources that other programs have added to the node, such as `example.com/dongle`. Their whole capacity is
- * allocatable.
+ * Returns the extended resources that other programs have added to the node, such as `example.com/dongle`.
+ * Their whole capacity is allocatable.
  */
 export function extendedResources(status: DeepReadonly<NodeStatus> | undefined): Record<string, string> {
   return Object.fromEntries(
@@ -128,8 +131,8 @@ export function nodeStatus(input: NodeStatusInput): NodeStatus {
 }
 
 /**
- * Converts quantities to the canonical form that the API server stores, such as `1Gi` for `1024Mi`. Any other form would look like a change
- * on every sync.
+ * Converts quantities to the canonical form that the API server stores, such as `1Gi` for `1024Mi`. Any other
+ * form would look like a change on every sync.
  */
 function asStored(quantities: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(
@@ -185,8 +188,8 @@ function conditions({
     ...(networkProblem === undefined ? [] : [networkProblem]),
   ];
   return [
-    // With the built-in network, the kubelet sets up the routes, so the network is available as soon as the node has its pod CIDR. A
-    // separately installed CNI plugin sets this condition itself.
+    // With the built-in network, the kubelet sets up the routes, so the network is available as soon as the
+    // node has its pod CIDR. A separately installed CNI plugin sets this condition itself.
     ...(hasPodCidr && !usesCniPlugin
       ? [
           condition(
@@ -228,7 +231,8 @@ export function nodeLabels(nodeName: string, os: string, arch: string): Record<s
 }
 
 /**
- * Returns the capacity minus the reserved amounts. If a resource has a reservation, its quantity is rewritten in millicores, KiB or bytes.
+ * Returns the capacity minus the reserved amounts. If a resource has a reservation, its quantity is rewritten
+ * in millicores, KiB or bytes.
  */
 export function allocatableOf(
   capacity: Readonly<Record<string, string>>,

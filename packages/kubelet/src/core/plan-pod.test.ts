@@ -62,8 +62,8 @@ interface Case {
   readonly previous?: PodStatus;
   readonly replaced?: ReadonlySet<string>;
   /**
-   * The expected actions. `+name#attempt` starts a container, and `-name(reason)` kills one. `sandbox#n` creates a sandbox, and `finished`
-   * means that the pod has finished.
+   * The expected actions. `+name#attempt` starts a container, and `-name(reason)` kills one. `sandbox#n`
+   * creates a sandbox, and `finished` means that the pod has finished.
    */
   readonly want: string;
 }

@@ -1,4 +1,7 @@
-/** The cgroups of pods and of their QoS classes. Upstream: `cm/helpers_linux.go` and `cm/qos_container_manager_linux.go`. */
+/**
+ * The cgroups of pods and of their QoS classes. Upstream: `cm/helpers_linux.go` and
+ * `cm/qos_container_manager_linux.go`.
+ */
 import { podLimits, podQosClass, podRequests } from '@kubelab/api';
 import { cpuQuota, cpuShares, limitOf, type NodeSize } from './resources.ts';
 import { CPU_PERIOD_US } from './runtime.ts';
@@ -25,7 +28,10 @@ export const NODE_PIDS = 8192;
 /** The folders of the QoS classes. Guaranteed pods are directly in `kubepods`. */
 export const QOS_FOLDERS = { Guaranteed: '', Burstable: '/burstable', BestEffort: '/besteffort' } as const;
 
-/** Returns the settings for a pod's cgroup. The cgroup has a limit if the pod sets one, or if all of its containers do. */
+/**
+ * Returns the settings for a pod's cgroup. The cgroup has a limit if the pod sets one, or if all of its
+ * containers do.
+ */
 export function podCgroupSettings(pod: PodObject, node: NodeSize): CgroupSettings {
   const limits = podLimits(pod);
   const limit = (name: 'cpu' | 'memory') => {
@@ -53,7 +59,10 @@ export function widest(before: CgroupSettings, after: CgroupSettings): CgroupSet
   };
 }
 
-/** Returns the settings for the Burstable cgroup, whose CPU weight is based on the sum of its pods' CPU requests. */
+/**
+ * Returns the settings for the Burstable cgroup, whose CPU weight is based on the sum of its pods' CPU
+ * requests.
+ */
 export function burstableSettings(pods: readonly PodObject[]): CgroupSettings {
   const millis = pods
     .filter((pod) => podQosClass(pod) === 'Burstable')
@@ -65,8 +74,8 @@ export function burstableSettings(pods: readonly PodObject[]): CgroupSettings {
 export const BEST_EFFORT_SETTINGS: CgroupSettings = { cpuShares: cpuShares(0) };
 
 /**
- * Returns the cgroup files to write, with their values. Paths are relative to the cgroup root, and with cgroup v1 they start with the
- * hierarchy's name.
+ * Returns the cgroup files to write, with their values. Paths are relative to the cgroup root, and with
+ * cgroup v1 they start with the hierarchy's name.
  */
 export function cgroupFiles(
   { cpuShares: shares, cpuQuotaUs, memoryBytes, pids }: CgroupSettings,

@@ -23,8 +23,8 @@ export interface ConditionsInput {
 }
 
 /**
- * Returns the conditions that the kubelet sets, followed by those that other components have set, such as readiness gates. The latter are
- * copied unchanged.
+ * Returns the conditions that the kubelet sets, followed by those that other components have set, such as
+ * readiness gates. The latter are copied unchanged.
  */
 export function podConditions(input: ConditionsInput): PodCondition[] {
   const containersReady = containersReadyCondition(input);
@@ -75,14 +75,16 @@ const OWN_TYPES: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Reports whether the kubelet owns this condition. For `DisruptionTarget` this depends on the reason, because the API server, the scheduler
- * and controllers also set it.
+ * Reports whether the kubelet owns this condition. For `DisruptionTarget` this depends on the reason, because
+ * the API server, the scheduler and controllers also set it.
  */
 export function isOwnCondition({ type, reason }: DeepReadonly<PodCondition>): boolean {
   return OWN_TYPES.has(type) || (type === EVICTED.type && reason === EVICTED.reason);
 }
 
-/** Returns the kubelet-owned conditions from `ours`, followed by other components' conditions from `inApi`. */
+/**
+ * Returns the kubelet-owned conditions from `ours`, followed by other components' conditions from `inApi`.
+ */
 export function mergeConditions(
   ours: readonly DeepReadonly<PodCondition>[] = [],
   inApi: readonly DeepReadonly<PodCondition>[] = [],

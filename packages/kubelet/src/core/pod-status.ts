@@ -100,7 +100,8 @@ export function podStatus(input: PodStatusInput): PodStatus {
   const keepsIps = isOver || current.some(({ state }) => state === 'running');
   const podIps = ip === '' && keepsIps ? (previous?.podIPs ?? []).map((entry) => entry.ip) : ips;
   const { generation } = pod.metadata;
-  // Omit the container statuses of a rejected pod, because kubectl would show a container's reason instead of the pod's.
+  // Omit the container statuses of a rejected pod, because kubectl would show a container's reason instead of
+  // the pod's.
   const isRefused =
     input.failure !== undefined && sandbox === undefined && containerStatusesOf(previous).length === 0;
   return {
@@ -165,7 +166,8 @@ function wholePodResources({ pod, appliedResources }: PodStatusInput): Partial<P
   const totals = Object.entries(podRequests(pod)).map(
     ([name, amount]) => [name, quantityOf(name, amount)] as const,
   );
-  // Pod-level requests are reported exactly as written in the spec, unless the pod has an overhead that must be added to them.
+  // Pod-level requests are reported exactly as written in the spec, unless the pod has an overhead that must
+  // be added to them.
   const own = pod.spec.overhead === undefined ? pod.spec.resources?.requests : undefined;
   const { requests, limits } = appliedResources ?? {};
   return {
@@ -174,7 +176,10 @@ function wholePodResources({ pod, appliedResources }: PodStatusInput): Partial<P
   };
 }
 
-/** Returns a sandbox's IP addresses, with the cluster's primary IP family first. The list is empty until the sandbox has an address. */
+/**
+ * Returns a sandbox's IP addresses, with the cluster's primary IP family first. The list is empty until the
+ * sandbox has an address.
+ */
 export function addressesOf(sandbox: Pick<PodSandbox, 'ip' | 'moreIps'> | undefined): readonly string[] {
   return sandbox === undefined || sandbox.ip === '' ? [] : [sandbox.ip, ...(sandbox.moreIps ?? [])];
 }

@@ -36,7 +36,9 @@ export interface PodWorkerHandle {
   evict(why: Refusal, graceSeconds: number): void;
 }
 
-/** The pod workers of this node. `PodManager` maintains the list, and the other parts of the kubelet read it. */
+/**
+ * The pod workers of this node. `PodManager` maintains the list, and the other parts of the kubelet read it.
+ */
 export class PodWorkerRegistry {
   readonly byUid = new Map<string, PodWorkerHandle>();
   /** Whether the pod informer has synced. */
@@ -69,8 +71,9 @@ export class PodWorkerRegistry {
   }
 
   /**
-   * Returns the workers of the other pods whose requests count against the node. A pod that is gone from the API no longer counts, even
-   * while its containers stop, because the scheduler has already given its resources to others.
+   * Returns the workers of the other pods whose requests count against the node. A pod that is gone from the
+   * API no longer counts, even while its containers stop, because the scheduler has already given its
+   * resources to others.
    */
   competingWith({ metadata }: PodObject): readonly PodWorkerHandle[] {
     return [...this.byUid.values()].filter(
@@ -83,7 +86,10 @@ export class PodWorkerRegistry {
     return [...this.byUid.values()].filter(({ usesResources }) => usesResources);
   }
 
-  /** Returns false once the pod has terminated. Until the pods have been listed from the API, every pod is considered active. */
+  /**
+   * Returns false once the pod has terminated. Until the pods have been listed from the API, every pod is
+   * considered active.
+   */
   isActive(uid: string): boolean {
     return !this.hasSynced || this.byUid.get(uid)?.usesResources === true;
   }

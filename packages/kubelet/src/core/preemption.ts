@@ -1,4 +1,6 @@
-/** Chooses the pods that the kubelet stops to make room for a critical pod. Upstream: `kubelet/preemption`. */
+/**
+ * Chooses the pods that the kubelet stops to make room for a critical pod. Upstream: `kubelet/preemption`.
+ */
 import { podQosClass, podRequests } from '@kubelab/api';
 import { isCritical, podPriority } from './eviction.ts';
 import type { PodObject } from './types.ts';

@@ -1,6 +1,6 @@
 /**
- * In-place resize: the resources of a pod may change while it runs. The node only accepts a change that fits; until then the pod keeps its
- * previous resources. Upstream: `kubelet/allocation`.
+ * In-place resize: the resources of a pod may change while it runs. The node only accepts a change that fits;
+ * until then the pod keeps its previous resources. Upstream: `kubelet/allocation`.
  */
 import {
   amountOf,
@@ -23,8 +23,8 @@ const WHOLE_POD = '';
 export type Allocation = ReadonlyMap<string, Resources>;
 
 /**
- * Returns the pod's allocation. For a running pod, the resources are taken from its status, so that a restarted kubelet does not treat a
- * rejected resize as accepted.
+ * Returns the pod's allocation. For a running pod, the resources are taken from its status, so that a
+ * restarted kubelet does not treat a rejected resize as accepted.
  */
 export function allocationOf(pod: PodObject): Map<string, Resources> {
   const statuses = containerStatusesOf(pod.status);
@@ -47,7 +47,10 @@ export function requestedAllocation(pod: PodObject): Allocation {
 }
 
 export interface ResizeProblem {
-  /** `Deferred` means that the resize may be possible later, and `Infeasible` that it is never possible on this node. */
+  /**
+   * `Deferred` means that the resize may be possible later, and `Infeasible` that it is never possible on
+   * this node.
+   */
   readonly reason: 'Deferred' | 'Infeasible';
   readonly message: string;
 }
@@ -104,8 +107,9 @@ export interface ResizingPod {
 }
 
 /**
- * Returns the other pods with the resources that they will have once the resizes that take precedence over `own` are accepted. RESIZE-3:
- * resizes that increase no request come first, then higher priorities, then Guaranteed pods, and then those that have waited longest.
+ * Returns the other pods with the resources that they will have once the resizes that take precedence over
+ * `own` are accepted. RESIZE-3: resizes that increase no request come first, then higher priorities, then
+ * Guaranteed pods, and then those that have waited longest.
  */
 export function afterEarlierResizes(
   own: ResizingPod,
@@ -167,7 +171,8 @@ export interface ResourceChange {
 }
 
 /**
- * Returns the change that brings a running container from its `applied` resources to its allocated ones, or undefined if none is needed.
+ * Returns the change that brings a running container from its `applied` resources to its allocated ones, or
+ * undefined if none is needed.
  */
 export function resourceChange(
   container: ContainerSpec,

@@ -20,15 +20,21 @@ const OOM_GUARANTEED = -997;
 /** The priority value of the `system-node-critical` PriorityClass. */
 const NODE_CRITICAL_PRIORITY = 2_000_001_000;
 
-/** The resources of the whole node. They cap CPU quotas, because the kernel rejects a quota larger than that of the node's own cgroup. */
+/**
+ * The resources of the whole node. They cap CPU quotas, because the kernel rejects a quota larger than that
+ * of the node's own cgroup.
+ */
 export interface NodeSize {
   readonly cpuMillis: number;
   readonly memoryBytes: number;
-  /** The lowest OOM score for containers. The default is 0, because lower scores need a capability that a node in a container may lack. */
+  /**
+   * The lowest OOM score for containers. The default is 0, because lower scores need a capability that a node
+   * in a container may lack.
+   */
   readonly oomScoreMin?: number | undefined;
   /**
-   * The cgroup controllers that the kernel lacks, such as `cpu` or `memory`. The runtime would fail to start a container with a limit that
-   * needs one of them.
+   * The cgroup controllers that the kernel lacks, such as `cpu` or `memory`. The runtime would fail to start
+   * a container with a limit that needs one of them.
    */
   readonly missingControllers?: readonly string[] | undefined;
 }
@@ -67,14 +73,17 @@ export function cpuQuota(limitMillis: number): number {
   return Math.max(QUOTA_US_MIN, Math.floor((limitMillis * CPU_PERIOD_US) / 1000));
 }
 
-/** Determines which containers are killed first when the node runs out of memory. Upstream: `qos/policy.go`. */
+/**
+ * Determines which containers are killed first when the node runs out of memory. Upstream: `qos/policy.go`.
+ */
 function oomScore(pod: PodObject, container: ContainerSpec, node: NodeSize): number {
   const qos = podQosClass(pod);
   if (qos === 'Guaranteed' || pod.spec.priority === NODE_CRITICAL_PRIORITY) return OOM_GUARANTEED;
   if (qos === 'BestEffort') return OOM_BEST_EFFORT;
   const requestOf = ({ resources }: ContainerSpec) =>
     bytesOf(resources?.requests?.['memory'] ?? resources?.limits?.['memory'] ?? 0);
-  // If the pod-level memory request exceeds the sum of the containers' requests, the difference is divided equally among the containers.
+  // If the pod-level memory request exceeds the sum of the containers' requests, the difference is divided
+  // equally among the containers.
   const { containers, initContainers = [], resources } = pod.spec;
   const ofContainers = podRequests({ spec: { containers, initContainers } })['memory'] ?? 0;
   const rest = Math.max(0, bytesOf(resources?.requests?.['memory'] ?? 0) - ofContainers);
@@ -132,8 +141,8 @@ export function containerSecurity(
 }
 
 /**
- * Returns the seccomp profile to apply. As in upstream, a container without a profile is unconfined unless the node enables the runtime's
- * default profile.
+ * Returns the seccomp profile to apply. As in upstream, a container without a profile is unconfined unless
+ * the node enables the runtime's default profile.
  */
 function seccompProfile(
   wanted: NonNullable<PodObject['spec']['securityContext']>['seccompProfile'],
@@ -144,7 +153,9 @@ function seccompProfile(
   return { type: isDefault ? 'runtime-default' : 'unconfined' };
 }
 
-/** Returns the reason why the container's user violates `runAsNonRoot`, or undefined if the container may run. */
+/**
+ * Returns the reason why the container's user violates `runAsNonRoot`, or undefined if the container may run.
+ */
 export function nonRootProblem(
   pod: PodObject,
   container: ContainerSpec,

@@ -11,8 +11,8 @@ export type Ended = Pick<ContainerRecord, 'state' | 'exitCode'>;
 export const LOST_EXIT_CODE = 137;
 
 /**
- * Reports whether an exited container should be restarted. The container's restart rules take precedence, then the container's policy, then
- * the pod's policy.
+ * Reports whether an exited container should be restarted. The container's restart rules take precedence,
+ * then the container's policy, then the pod's policy.
  */
 export function shouldRestart(pod: PodObject, container: ContainerSpec, ended: Ended): boolean {
   if (pod.metadata.deletionTimestamp !== undefined || ended.state === 'running') return false;
@@ -45,15 +45,17 @@ export function restartsAfter(pod: PodObject, container: ContainerSpec, exitCode
 }
 
 /**
- * Reports whether an init container is restarted after this exit code. It is never restarted after it succeeds, regardless of the policy.
+ * Reports whether an init container is restarted after this exit code. It is never restarted after it
+ * succeeds, regardless of the policy.
  */
 export function initRestartsAfter(pod: PodObject, container: ContainerSpec, exitCode: number): boolean {
   return exitCode !== 0 && restartsAfter(pod, container, exitCode);
 }
 
 /**
- * The strings that a pod's status shows when all of its containers are restarted together. The pod condition `condition` is true while the
- * containers are being removed. Afterwards, `reason` appears in the container statuses.
+ * The strings that a pod's status shows when all of its containers are restarted together. The pod condition
+ * `condition` is true while the containers are being removed. Afterwards, `reason` appears in the container
+ * statuses.
  */
 export const ALL_RESTARTING = {
   condition: 'AllContainersRestarting',
@@ -67,9 +69,9 @@ export function canRestartAll(pod: PodObject): boolean {
 }
 
 /**
- * Returns the container instances to remove before the pod restarts, or undefined if no `RestartAllContainers` rule has matched. The
- * instance that triggered the rule is removed too. After that, only the pod condition in `previous` shows that the restart is still in
- * progress.
+ * Returns the container instances to remove before the pod restarts, or undefined if no
+ * `RestartAllContainers` rule has matched. The instance that triggered the rule is removed too. After that,
+ * only the pod condition in `previous` shows that the restart is still in progress.
  */
 export function runsToRestart(
   pod: PodObject,

@@ -5,12 +5,17 @@ import type { ContainerSpec, PodObject } from './types.ts';
 
 const NEWER_RUNTIME = 'on the host, and create the lab with --driver netns --runtime containerd';
 
-/** Returns the features of a runtime handler. An unknown name gets those of the default handler, and is left for the runtime to reject. */
+/**
+ * Returns the features of a runtime handler. An unknown name gets those of the default handler, and is left
+ * for the runtime to reject.
+ */
 export function handlerFeatures(features: EngineFeatures, handler: string | undefined): HandlerFeatures {
   return features.handlers?.get(handler ?? '') ?? features;
 }
 
-/** Returns the fields of the Node's status that describe the runtime. The default handler has an empty name. */
+/**
+ * Returns the fields of the Node's status that describe the runtime. The default handler has an empty name.
+ */
 export function featureStatus(features: EngineFeatures): Pick<NodeStatus, 'features' | 'runtimeHandlers'> {
   const names = ['', ...(features.handlers?.keys() ?? [])].toSorted();
   return {
@@ -22,7 +27,9 @@ export function featureStatus(features: EngineFeatures): Pick<NodeStatus, 'featu
   };
 }
 
-/** Rejects `supplementalGroupsPolicy: Strict` if the runtime would still add the user's groups from the image. */
+/**
+ * Rejects `supplementalGroupsPolicy: Strict` if the runtime would still add the user's groups from the image.
+ */
 export function groupsPolicyRefusal(
   { spec }: PodObject,
   features: EngineFeatures,
@@ -64,7 +71,8 @@ export function recursiveReadOnlyProblem(
 }
 
 /**
- * Keeps `recursiveReadOnly` only if the runtime supports it. Such a mount must be private, or it could receive writable submounts later.
+ * Keeps `recursiveReadOnly` only if the runtime supports it. Such a mount must be private, or it could
+ * receive writable submounts later.
  */
 export function withRecursion({ recursiveReadOnly, ...mount }: Mount, features: HandlerFeatures): Mount {
   if (recursiveReadOnly === undefined || features.recursiveReadOnly !== true) return mount;

@@ -16,21 +16,31 @@ import type { TerminalSize } from '@kubelab/streams';
 export interface Runtime {
   /** The scheme of container ids in a pod's status: `docker://<id>`. */
   readonly scheme: string;
-  /** True if the runtime runs no real processes. Probes are then simulated, hooks succeed, and no usage is measured. */
+  /**
+   * True if the runtime runs no real processes. Probes are then simulated, hooks succeed, and no usage is
+   * measured.
+   */
   readonly isHollow: boolean;
   /** True if the runtime writes logs to `--pod-logs-dir` itself, and the kubelet rotates them. */
   readonly writesLogFiles?: boolean;
-  /** True if the runtime mounts image volumes itself (`Mount.image`). Otherwise the kubelet unpacks them with `exportImage`. */
+  /**
+   * True if the runtime mounts image volumes itself (`Mount.image`). Otherwise the kubelet unpacks them with
+   * `exportImage`.
+   */
   readonly mountsImages?: boolean;
-  /** Returns the runtime's name and version, such as `docker://20.10.24`, for nodeInfo.containerRuntimeVersion. */
+  /**
+   * Returns the runtime's name and version, such as `docker://20.10.24`, for
+   * nodeInfo.containerRuntimeVersion.
+   */
   version(): Promise<string>;
   /**
-   * Returns the security features that the runtime supports. If this method is absent, the runtime supports only capabilities and seccomp.
+   * Returns the security features that the runtime supports. If this method is absent, the runtime supports
+   * only capabilities and seccomp.
    */
   features?(): Promise<EngineFeatures>;
   /**
-   * Returns upstream's error message if the pod network is not ready, or else undefined. Only runtimes that use CNI plugins implement this
-   * method.
+   * Returns upstream's error message if the pod network is not ready, or else undefined. Only runtimes that
+   * use CNI plugins implement this method.
    */
   networkProblem?(): Promise<string | undefined>;
 
@@ -41,22 +51,31 @@ export interface Runtime {
   createContainer(sandboxId: string, config: ContainerConfig): Promise<string>;
   startContainer(id: string): Promise<void>;
   /**
-   * Sends the image's stop signal, and kills the container after the grace period. A second call with a shorter grace period overrides the
-   * first.
+   * Sends the image's stop signal, and kills the container after the grace period. A second call with a
+   * shorter grace period overrides the first.
    */
   stopContainer(id: string, gracePeriodSeconds: number): Promise<void>;
   removeContainer(id: string): Promise<void>;
   containerStatus(id: string): Promise<ContainerRecord>;
   /** Changes the resources of a running container. */
   updateContainerResources(id: string, resources: AppliedResources): Promise<void>;
-  /** Changes the CPUs that a running container may use. Runtimes that only simulate containers do not implement this method. */
+  /**
+   * Changes the CPUs that a running container may use. Runtimes that only simulate containers do not
+   * implement this method.
+   */
   updateContainerCpus?(id: string, cpusetCpus: string): Promise<void>;
 
-  /** Lists this kubelet's sandboxes and containers with their statuses. Combines CRI's ListPodSandbox and ListContainers. */
+  /**
+   * Lists this kubelet's sandboxes and containers with their statuses. Combines CRI's ListPodSandbox and
+   * ListContainers.
+   */
   listPods(podUid?: string): Promise<PodListing>;
   /** Lists only IDs and states, so that it is cheap to call often. */
   listStates(): Promise<readonly StateEntry[]>;
-  /** Calls `onEvent` for each runtime event. Resolves when the stream ends, because the engine is unavailable or the signal was aborted. */
+  /**
+   * Calls `onEvent` for each runtime event. Resolves when the stream ends, because the engine is unavailable
+   * or the signal was aborted.
+   */
   subscribe(onEvent: (event: RuntimeEvent) => void, signal: AbortSignal): Promise<void>;
 
   execSync(id: string, command: readonly string[], timeoutMs: number): Promise<ExecResult>;
@@ -92,7 +111,10 @@ export interface Runtime {
   /** Deletes the layers that interrupted pulls and removed images have left, so that no pull reuses them. */
   removeUnusedLayers?(): Promise<void>;
 
-  /** Returns the PID of the container's first process, or 0 if it is not running. Absent without real processes. */
+  /**
+   * Returns the PID of the container's first process, or 0 if it is not running. Absent without real
+   * processes.
+   */
   containerPid?(id: string): Promise<number>;
   containerStats(id: string): Promise<ContainerStats | undefined>;
   /** Returns the disk space used by a container's own files and its log, excluding volumes. */
@@ -136,7 +158,10 @@ export interface HandlerFeatures {
 export interface EngineFeatures extends HandlerFeatures {
   readonly appArmor: boolean;
   readonly seLinux: boolean;
-  /** True if the engine can ignore the groups that the image defines for the user (`supplementalGroupsPolicy: Strict`). */
+  /**
+   * True if the engine can ignore the groups that the image defines for the user
+   * (`supplementalGroupsPolicy: Strict`).
+   */
   readonly strictGroups?: boolean;
   /** The handlers that a RuntimeClass can select, by name. */
   readonly handlers?: ReadonlyMap<string, HandlerFeatures>;
@@ -167,7 +192,9 @@ export interface PodSandboxConfig {
   readonly annotations?: Readonly<Record<string, string>> | undefined;
   readonly attempt: number;
   readonly hostname: string;
-  /** `hostname.domainname` is written before the host name in /etc/hosts, so that `hostname -f` returns it. */
+  /**
+   * `hostname.domainname` is written before the host name in /etc/hosts, so that `hostname -f` returns it.
+   */
   readonly domainname?: string | undefined;
   /** Whether the kernel's host name is set to the fully qualified domain name. */
   readonly hasFullHostname?: boolean;
@@ -191,7 +218,10 @@ export interface NamespaceOptions {
   readonly hostPid: boolean;
   readonly hostIpc: boolean;
   readonly sharePid: boolean;
-  /** The node's user and group IDs to which the pod's user namespace is mapped. Undefined if the pod shares the node's IDs. */
+  /**
+   * The node's user and group IDs to which the pod's user namespace is mapped. Undefined if the pod shares
+   * the node's IDs.
+   */
   readonly userIds?: IdRange | undefined;
 }
 
@@ -219,7 +249,10 @@ export interface Mount {
   /** Whether a read-only mount also makes its submounts read-only. If unset, it does not. */
   readonly recursiveReadOnly?: 'IfPossible' | 'Enabled' | undefined;
   readonly propagation: 'private' | 'rslave' | 'rshared';
-  /** The source of an image volume. Such a mount has no `hostPath`. Only set if the runtime's `mountsImages` is true. */
+  /**
+   * The source of an image volume. Such a mount has no `hostPath`. Only set if the runtime's `mountsImages`
+   * is true.
+   */
   readonly image?: { readonly name: string; readonly subPath: string };
 }
 
@@ -234,7 +267,9 @@ export interface DeviceMapping {
 /** The period for CPU quotas. 100 ms is the default in both the kernel and upstream. */
 export const CPU_PERIOD_US = 100_000;
 
-/** The CPUs and NUMA nodes that a container may use, in the kernel's list format (`0-3,8`). Absent means all. */
+/**
+ * The CPUs and NUMA nodes that a container may use, in the kernel's list format (`0-3,8`). Absent means all.
+ */
 export interface CpusetResources {
   readonly cpusetCpus?: string;
   /** The NUMA nodes that the container may allocate memory from. */
@@ -296,7 +331,10 @@ export interface ContainerConfig {
   readonly workingDir: string | undefined;
   readonly mounts: readonly Mount[];
   readonly devices?: readonly DeviceMapping[];
-  /** Annotations for the container runtime. They come from the device plugins and drivers that provide the container's devices. */
+  /**
+   * Annotations for the container runtime. They come from the device plugins and drivers that provide the
+   * container's devices.
+   */
   readonly annotations?: Readonly<Record<string, string>>;
   readonly stdin: boolean;
   readonly stdinOnce: boolean;
@@ -310,7 +348,10 @@ export interface ContainerConfig {
   /** The same parent cgroup as the container's sandbox. */
   readonly cgroupParent?: string | undefined;
   readonly security: ContainerSecurity;
-  /** Whether the container is expected to exit, like init containers and those of Jobs. The hollow runtime simulates the exit. */
+  /**
+   * Whether the container is expected to exit, like init containers and those of Jobs. The hollow runtime
+   * simulates the exit.
+   */
   readonly isTask?: boolean;
   readonly podAnnotations?: Readonly<Record<string, string>> | undefined;
 }
@@ -335,7 +376,10 @@ export interface ContainerRecord {
   readonly finishedAtMs?: number;
   readonly exitCode?: number;
   readonly oomKilled?: boolean;
-  /** True if the runtime did not see the container exit, as after a power failure. Docker does not report this. */
+  /**
+   * True if the runtime did not see the container exit, as after a power failure. Docker does not report
+   * this.
+   */
   readonly isLost?: boolean;
   /** The engine's error, if the container could not start. */
   readonly error?: string;
@@ -396,7 +440,10 @@ export interface LogSinks {
 
 export type OnPullProgress = (sizes: { readonly bytes?: number; readonly totalBytes?: number }) => void;
 
-/** Only Docker needs these. A CRI runtime reports no progress, and does not keep retrying a registry that is gone. */
+/**
+ * Only Docker needs these. A CRI runtime reports no progress, and does not keep retrying a registry that is
+ * gone.
+ */
 export interface PullLimits {
   /** How long the pull may make no progress. */
   readonly silenceMs: number;
@@ -426,8 +473,8 @@ export interface ImageInfo {
 }
 
 /**
- * The credentials for a registry. The server address is left out on purpose. A runtime would parse a host from that address, and ignore the
- * credentials if the host differed from the image's registry.
+ * The credentials for a registry. The server address is left out on purpose. A runtime would parse a host
+ * from that address, and ignore the credentials if the host differed from the image's registry.
  */
 export interface RegistryCredentials {
   readonly username: string;
@@ -455,8 +502,8 @@ export interface ContainerStats {
   readonly userNanoseconds: number;
   readonly systemNanoseconds: number;
   /**
-   * The number of CPU periods in which the container's CPU limit was enforced. `throttledPeriods` counts the periods in which the container
-   * was throttled.
+   * The number of CPU periods in which the container's CPU limit was enforced. `throttledPeriods` counts the
+   * periods in which the container was throttled.
    */
   readonly periods: number;
   readonly throttledPeriods: number;

@@ -5,7 +5,9 @@ import type { ContainerSpec, PodObject } from './types.ts';
 
 export const NO_FEATURES: EngineFeatures = { appArmor: false, seLinux: false, userNamespaces: false };
 
-/** Returns the reason to reject a container if this node cannot provide the AppArmor profile that it requires. */
+/**
+ * Returns the reason to reject a container if this node cannot provide the AppArmor profile that it requires.
+ */
 export function securityModuleProblem(
   pod: PodObject,
   container: ContainerSpec,

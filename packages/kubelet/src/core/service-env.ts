@@ -1,6 +1,6 @@
 /**
- * Builds the environment variables that describe Services, such as `WEB_SERVICE_HOST` and Docker-style link variables. This way of finding
- * Services is older than cluster DNS.
+ * Builds the environment variables that describe Services, such as `WEB_SERVICE_HOST` and Docker-style link
+ * variables. This way of finding Services is older than cluster DNS.
  */
 import type { Service } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
@@ -10,8 +10,8 @@ import type { ContainerSpec } from './types.ts';
 type ServiceObject = DeepReadonly<Service>;
 
 /**
- * Returns the variables for the `kubernetes` Service of the default namespace. If service links are enabled, also returns those for the
- * Services in the pod's namespace.
+ * Returns the variables for the `kubernetes` Service of the default namespace. If service links are enabled,
+ * also returns those for the Services in the pod's namespace.
  */
 export function serviceEnv(
   services: readonly ServiceObject[],

@@ -1,4 +1,7 @@
-/** Static pods, which a node runs from its own manifests, and their mirror pods in the API. Upstream: `kubelet/config/common.go`. */
+/**
+ * Static pods, which a node runs from its own manifests, and their mirror pods in the API. Upstream:
+ * `kubelet/config/common.go`.
+ */
 import type { NewObject, Pod } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import type { NodeObject, PodObject } from './types.ts';
@@ -14,7 +17,10 @@ export interface StaticPodOrigin {
   readonly hash: string;
 }
 
-/** Converts the pod in a manifest to a static pod: binds it to this node, and appends the node's name to the pod's name. */
+/**
+ * Converts the pod in a manifest to a static pod: binds it to this node, and appends the node's name to the
+ * pod's name.
+ */
 export function staticPod(pod: Pod, { source, nodeName, hash }: StaticPodOrigin): PodObject {
   const { name, namespace, labels, annotations } = pod.metadata;
   return {
@@ -43,7 +49,10 @@ export function isStaticPod({ metadata }: PodObject): boolean {
   return metadata.annotations?.[CONFIG_SOURCE] !== undefined && isStaticUid(metadata.uid);
 }
 
-/** Builds the mirror pod that represents a static pod in the API. The Node owns the mirror pod, so they are deleted together. */
+/**
+ * Builds the mirror pod that represents a static pod in the API. The Node owns the mirror pod, so they are
+ * deleted together.
+ */
 export function mirrorOf(pod: PodObject, node: NodeObject | undefined): NewObject<Pod> {
   const { name, namespace, labels, annotations, uid } = pod.metadata;
   const owner = node && { apiVersion: 'v1', kind: 'Node', name: node.metadata.name, uid: node.metadata.uid };
@@ -62,7 +71,10 @@ export function mirrorOf(pod: PodObject, node: NodeObject | undefined): NewObjec
   return structuredClone(mirror) as NewObject<Pod>;
 }
 
-/** Reports whether the uid belongs to a static pod. A static pod's uid is a hash, whereas the API server assigns UUIDs. */
+/**
+ * Reports whether the uid belongs to a static pod. A static pod's uid is a hash, whereas the API server
+ * assigns UUIDs.
+ */
 export function isStaticUid(uid: string): boolean {
   return /^[0-9a-f]{32}$/.test(uid);
 }

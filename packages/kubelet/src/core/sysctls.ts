@@ -10,7 +10,10 @@ const SAFE = [
 ];
 const OF_IPC_NAMESPACE = /^(kernel\.(sem|shm(all|max|mni|_rmid_forced)?|msg(max|mnb|mni)?)$|fs\.mqueue\.)/;
 
-/** Returns the sysctl name with dots as separators. If the name's first separator is a slash, its dots and slashes are swapped. */
+/**
+ * Returns the sysctl name with dots as separators. If the name's first separator is a slash, its dots and
+ * slashes are swapped.
+ */
 export function sysctlName(name: string): string {
   return /^[^./]*\//.test(name) ? name.replaceAll(/[./]/g, (sign) => (sign === '.' ? '/' : '.')) : name;
 }
@@ -20,7 +23,10 @@ function namespaceOf(name: string): 'Net' | 'IPC' | undefined {
   return OF_IPC_NAMESPACE.test(name) ? 'IPC' : undefined;
 }
 
-/** Parses `--allowed-unsafe-sysctls`. Throws for a sysctl that is not namespaced, because setting it would affect the whole node. */
+/**
+ * Parses `--allowed-unsafe-sysctls`. Throws for a sysctl that is not namespaced, because setting it would
+ * affect the whole node.
+ */
 export function parseAllowedSysctls(patterns: readonly string[]): string[] {
   return patterns.map(sysctlName).map((pattern) => {
     const name = pattern.replace(/\*$/, '');
@@ -30,7 +36,10 @@ export function parseAllowedSysctls(patterns: readonly string[]): string[] {
   });
 }
 
-/** Rejects a pod that sets a sysctl that is not allowed. `allowed` contains sysctl names, and prefixes that end with `*`. */
+/**
+ * Rejects a pod that sets a sysctl that is not allowed. `allowed` contains sysctl names, and prefixes that
+ * end with `*`.
+ */
 export function sysctlRefusal({ spec }: PodObject, allowed: readonly string[]): Refusal | undefined {
   for (const name of (spec.securityContext?.sysctls ?? []).map((sysctl) => sysctlName(sysctl.name))) {
     const refusal = (why: string) => ({

@@ -10,15 +10,18 @@ const CONTAINER_TYPES = [
 
 type TerminationLabels = Record<'container_type' | 'exit_code' | 'reason', string>;
 
-/** Returns the `kubelet_terminated_containers_total` labels for each container that terminated between two statuses of a pod. */
+/**
+ * Returns the `kubelet_terminated_containers_total` labels for each container that terminated between two
+ * statuses of a pod.
+ */
 export function newTerminations(before: Status, after: Status): TerminationLabels[] {
   const known = terminationsOf(before);
   return [...terminationsOf(after)].filter(([run]) => !known.has(run)).map(([, labels]) => labels);
 }
 
 /**
- * Collects the terminations in both `state` and `lastState`, because a container that restarts immediately only shows its termination in
- * `lastState`.
+ * Collects the terminations in both `state` and `lastState`, because a container that restarts immediately
+ * only shows its termination in `lastState`.
  */
 function terminationsOf(status: Status): Map<string, TerminationLabels> {
   const found = new Map<string, TerminationLabels>();

@@ -34,7 +34,10 @@ export function podIdentity(pod: PodObject): PodIdentity {
   return { name, namespace, uid };
 }
 
-/** An `ephemeral` container is added to a running pod for debugging. It runs once and has no effect on the pod's status. */
+/**
+ * An `ephemeral` container is added to a running pod for debugging. It runs once and has no effect on the
+ * pod's status.
+ */
 export type ContainerKind = 'init' | 'sidecar' | 'regular' | 'ephemeral';
 
 export interface PodContainer {
@@ -42,7 +45,10 @@ export interface PodContainer {
   readonly kind: ContainerKind;
 }
 
-/** Returns all of a pod's containers with their kinds, with init containers first and ephemeral containers last. */
+/**
+ * Returns all of a pod's containers with their kinds, with init containers first and ephemeral containers
+ * last.
+ */
 export function podContainers(pod: PodObject): PodContainer[] {
   const init = (pod.spec.initContainers ?? []).map((spec) => ({
     spec,

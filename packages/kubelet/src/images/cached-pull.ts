@@ -1,8 +1,10 @@
 /**
- * Pulls an image with the help of the machine's image cache. The runtime first pulls the image from the cache,
- * under an alias. It then pulls the real name from the registry, and finds that it has nothing to download.
+ * Pulls an image with the help of the machine's image cache. The runtime first pulls the image from the
+ * cache, under an alias. It then pulls the real name from the registry, and finds that it has nothing to
+ * download.
  * Invariants
- *   IMAGE-3  while the registry responds, the runtime's own pull decides the result, as it does without a cache
+ *   IMAGE-3  while the registry responds, the runtime's own pull decides the result, as it does without a
+ *            cache
  */
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
@@ -136,7 +138,10 @@ export class CachedPulls {
     }
   }
 
-  /** Makes the runtime pull one version of the image through the cache, from the manifest `root`. Returns its alias. */
+  /**
+   * Makes the runtime pull one version of the image through the cache, from the manifest `root`. Returns its
+   * alias.
+   */
   async #copy(image: string, digest: string, options: DownloadOptions, root: string): Promise<string> {
     using download = await this.#cache.download(image, digest, options);
     const { failure } = download;

@@ -1,6 +1,7 @@
 /**
- * Protects a node's images from power failures. containerd and Docker record an image as present without syncing
- * the files that they have unpacked. After a power failure, they would keep starting containers from empty files.
+ * Protects a node's images from power failures. containerd and Docker record an image as present without
+ * syncing the files that they have unpacked. After a power failure, they would keep starting containers from
+ * empty files.
  * Invariants
  *   IMAGE-4  an image is on disk before a pod uses it, and one that was still being unpacked is fetched again
  */

@@ -47,7 +47,10 @@ interface UsableImage extends WantedImage {
 /** The copy of an image in the first source that has one. */
 export interface Offer extends ImageCopy {
   readonly source: string;
-  /** True if the copy is only a fallback, because the registry may reject the pull, or have a newer or a native image. */
+  /**
+   * True if the copy is only a fallback, because the registry may reject the pull, or have a newer or a
+   * native image.
+   */
   readonly isRegistryFirst: boolean;
 }
 
@@ -55,7 +58,10 @@ export interface Offer extends ImageCopy {
 const UNREACHABLE_MS = 5 * 60_000;
 const SILENCE_MS_MAX = 24 * 3_600_000;
 
-/** Chooses between the image sources, the image cache and the registry, and puts the image into the container runtime. */
+/**
+ * Chooses between the image sources, the image cache and the registry, and puts the image into the container
+ * runtime.
+ */
 export class ImageFetcher {
   readonly #options: ImageFetcherOptions;
   /**
@@ -94,7 +100,10 @@ export class ImageFetcher {
     return undefined;
   }
 
-  /** A copy that came from a registry only saves the download. With `Always`, so does any copy whose name has a registry. */
+  /**
+   * A copy that came from a registry only saves the download. With `Always`, so does any copy whose name has
+   * a registry.
+   */
   async #isRegistryFirst(
     { image, policy }: WantedImage,
     copy: ImageCopy,
@@ -106,7 +115,10 @@ export class ImageFetcher {
     return !isNodesOwn && (await source.isFromRegistry?.(image)) === true;
   }
 
-  /** Returns the source's copy, and the scope in which it is found. With `pulled`, the host's own builds do not count. */
+  /**
+   * Returns the source's copy, and the scope in which it is found. With `pulled`, the host's own builds do
+   * not count.
+   */
   async #copyIn(
     source: ImageSource,
     image: string,
@@ -180,7 +192,9 @@ export class ImageFetcher {
     }
   }
 
-  /** Loads the image from the first source that has it, and returns where it came from. Appends to `failures`. */
+  /**
+   * Loads the image from the first source that has it, and returns where it came from. Appends to `failures`.
+   */
   async load(image: string, scope: ImageScope, failures: string[] = []): Promise<string | undefined> {
     const { runtime, sources, records, log } = this.#options;
     for (const source of sources) {
@@ -242,7 +256,10 @@ export class ImageFetcher {
     return isRecent ? `${registry} timed out in the last ${UNREACHABLE_MS / 60_000} minutes` : undefined;
   }
 
-  /** Pulls the image. After a stall, the next attempt waits twice as long, and every other one avoids the cache. */
+  /**
+   * Pulls the image. After a stall, the next attempt waits twice as long, and every other one avoids the
+   * cache.
+   */
   async #pull(wanted: UsableImage, answer: CacheAnswer | undefined): Promise<string> {
     const { image } = wanted;
     const stalls = this.#stalls.get(image) ?? 0;
@@ -293,7 +310,10 @@ export class ImageFetcher {
     });
   }
 
-  /** Pulls the image, trying each matching image pull secret until one works. If none matches, pulls anonymously. */
+  /**
+   * Pulls the image, trying each matching image pull secret until one works. If none matches, pulls
+   * anonymously.
+   */
   async #pullDirectly(
     { image, secrets }: WantedImage,
     onProgress: OnPullProgress,

@@ -36,8 +36,8 @@ export interface ImageManagerOptions extends ImageFetcherOptions, Pick<KubeletCo
 }
 
 /**
- * The delay after a failed pull until the pod is synced again. That sync changes the container's waiting reason from ErrImagePull to
- * ImagePullBackOff.
+ * The delay after a failed pull until the pod is synced again. That sync changes the container's waiting
+ * reason from ErrImagePull to ImagePullBackOff.
  */
 const BACK_OFF_SHOWS_AFTER_MS = 1_000;
 
@@ -48,8 +48,8 @@ const CREDENTIAL_KEYS = new Map([
 ]);
 
 /**
- * Provides images for containers according to their pull policy: from the container engine, from the image sources (tried in order),
- * or from a registry.
+ * Provides images for containers according to their pull policy: from the container engine, from the image
+ * sources (tried in order), or from a registry.
  * Invariants
  *   IMAGE-1  containers that wait for the same image with the same pull secrets share one fetch
  */
@@ -90,7 +90,8 @@ export class ImageManager {
     if (this.#options.hostImages === 'shared' && policy !== 'Always') await this.#takeFromHost(request);
     const known = await this.#status(image);
     const alreadyPresent = `Container image "${image}" already present on machine and can be accessed by the pod`;
-    // An image that the pod may not use is treated as missing, so the pod has to pull it with its own credentials.
+    // An image that the pod may not use is treated as missing, so the pod has to pull it with its own
+    // credentials.
     const isUsable = known !== undefined && policy !== 'Always' && (await this.#mayUse(request, known));
     const present = isUsable ? known : policy === 'Never' ? await this.#takeLoaded(request) : undefined;
     if (present !== undefined) {
@@ -137,7 +138,9 @@ export class ImageManager {
     });
   }
 
-  /** Records an event if the host has another image under the pod's tag. The container does not wait for that. */
+  /**
+   * Records an event if the host has another image under the pod's tag. The container does not wait for that.
+   */
   #compareWithHost({ image, policy, event }: ImageRequest, present: ImageInfo): void {
     const { hostImages, log } = this.#options;
     if (image.includes('@')) return;

@@ -36,7 +36,10 @@ export async function findImageSources(flags: KubeletFlags): Promise<ImageSource
   return [await serverSource({ endpoint, ca, mirrors, ...(await identity()), identity }), ...sources];
 }
 
-/** Returns a source that reads archives from a folder. Each archive is named `<image>.tar`, with `/` and `:` replaced by `_`. */
+/**
+ * Returns a source that reads archives from a folder. Each archive is named `<image>.tar`, with `/` and `:`
+ * replaced by `_`.
+ */
 export function folderSource(folder: string): ImageSource {
   const find = (image: string) =>
     archiveNames(image)
@@ -59,7 +62,9 @@ export interface ImageServerOptions {
   readonly ca: string;
   readonly cert: string;
   readonly key: string;
-  /** How the runtime treats mirrors: it sends them the parameter `ns`, or it accepts insecure ones by CIDR. */
+  /**
+   * How the runtime treats mirrors: it sends them the parameter `ns`, or it accepts insecure ones by CIDR.
+   */
   readonly mirrors?: 'ns' | 'cidrs';
   /** Returns the current certificate and key for each request, if the kubelet renews them. */
   readonly identity?: () => Promise<{ readonly cert: string; readonly key: string }>;
@@ -68,14 +73,16 @@ export interface ImageServerOptions {
 const LOOK_UP_TIMEOUT_MS = 10_000;
 /** An engine may write a large image to its disk before it sends the first byte. */
 const ARCHIVE_TIMEOUT_MS = 15 * 60_000;
-/** The cache may wait for a mirror and then for the registry. During a download, it reports twice a second. */
+/**
+ * The cache may wait for a mirror and then for the registry. During a download, it reports twice a second.
+ */
 const CACHE_TIMEOUT_MS = 30_000;
 const REPORT_CHARS_MAX = 500;
 const BODY_BYTES_MAX = 64 * 1024;
 
 /**
- * Returns an image source that uses the lab's image server. The server gets its images from the host's container engine.
- * `serve.ts` in the images package describes the requests.
+ * Returns an image source that uses the lab's image server. The server gets its images from the host's
+ * container engine. `serve.ts` in the images package describes the requests.
  */
 export async function serverSource(options: ImageServerOptions): Promise<ImageSource> {
   const https = await import('node:https');

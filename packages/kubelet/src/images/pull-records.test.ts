@@ -55,7 +55,9 @@ async function setUp(t: TestContext) {
     client.patch(Secret, { name, namespace: 'default' }, { data: data('new') }, { type: 'merge' });
   const events: string[] = [];
   let podCount = 0;
-  /** Starts or restarts the kubelet. Returns a function that yields `ok` or the container's waiting reason. */
+  /**
+   * Starts or restarts the kubelet. Returns a function that yields `ok` or the container's waiting reason.
+   */
   const start = (changed: Partial<KubeletFlags> = {}) => {
     const flags = testFlags({ 'root-dir': root, 'serialize-image-pulls': false, ...changed });
     const shared = { runtime, flags, clock: realClock, log: silentLogger };

@@ -13,7 +13,9 @@ import { PAUSE_IMAGE } from '../runtime/pause-archive.ts';
 type Options = Pick<KubeletContext, 'runtime' | 'flags' | 'log'>;
 
 interface Stored {
-  /** For each image ID, the keys that give access to it. A key may start with the repository it is limited to. */
+  /**
+   * For each image ID, the keys that give access to it. A key may start with the repository it is limited to.
+   */
   readonly images: Readonly<Record<string, readonly string[]>>;
   readonly pulling: readonly string[];
 }
@@ -28,17 +30,21 @@ const POLICIES = [
 const EVERYONE = '*';
 const KEYS_MAX = 200;
 
-/** Returns the node's pull records, or undefined if it does not verify pull credentials. Throws if the policy is invalid. */
+/**
+ * Returns the node's pull records, or undefined if it does not verify pull credentials. Throws if the policy
+ * is invalid.
+ */
 export function pullRecords(options: Options): PullRecords | undefined {
   const isOn = new FeatureGates(options.flags['feature-gates']).enabled('KubeletEnsureSecretPulledImages');
   return isOn && !options.runtime.isHollow ? new PullRecords(options) : undefined;
 }
 
 /**
- * Remembers the credentials with which each image was pulled, and decides which pods may use it without pulling it again. An image without
- * a record was preloaded.
+ * Remembers the credentials with which each image was pulled, and decides which pods may use it without
+ * pulling it again. An image without a record was preloaded.
  * Invariants
- *   IMAGE-2  an image that is pulled with credentials never counts as preloaded, even during the pull or after a crash
+ *   IMAGE-2  an image that is pulled with credentials never counts as preloaded, even during the pull or
+ *            after a crash
  */
 export class PullRecords {
   readonly #options: Options;
@@ -54,7 +60,10 @@ export class PullRecords {
     this.#file = join(options.flags['root-dir'], 'image-pulls.json');
   }
 
-  /** Reports whether a pod may use an image that is on the node. The pod's secrets are fetched only if they matter. */
+  /**
+   * Reports whether a pod may use an image that is on the node. The pod's secrets are fetched only if they
+   * matter.
+   */
   async allows(image: string, id: string, secrets: () => Promise<readonly PullSecret[]>): Promise<boolean> {
     await this.#load();
     const isGranted = (key: string) =>
@@ -93,7 +102,10 @@ export class PullRecords {
     await this.#grant(id, [EVERYONE]);
   }
 
-  /** Runs `fetch`, which pulls an image, and records the result. Unless a pod's Secret was needed, every pod may then use the image. */
+  /**
+   * Runs `fetch`, which pulls an image, and records the result. Unless a pod's Secret was needed, every pod
+   * may then use the image.
+   */
   async record(image: string, secret: PullSecret | undefined, fetch: () => Promise<void>): Promise<void> {
     await this.#load();
     if (secret !== undefined) this.#pulling.push(image);
@@ -150,7 +162,10 @@ function limitTo(image: string, key: string): string {
   return `${repositoryOf(image)} ${key}`;
 }
 
-/** A pod has access through the same Secret, even with a new password, or through the same credentials in any Secret. */
+/**
+ * A pod has access through the same Secret, even with a new password, or through the same credentials in any
+ * Secret.
+ */
 function keysOf({ uid, credentials: { username, password } }: PullSecret): string[] {
   return [`secret:${uid}`, `sha256:${hash('sha256', JSON.stringify([username, password]))}`];
 }

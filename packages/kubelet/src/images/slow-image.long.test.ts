@@ -6,7 +6,10 @@ import { realClock } from '@kubelab/component-base';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
 import { serverSource } from './image-sources.ts';
 
-/** Docker writes a large image to disk before sending it, which can take longer than the timeout for other responses. */
+/**
+ * Docker writes a large image to disk before sending it, which can take longer than the timeout for other
+ * responses.
+ */
 const SILENT_MS = 15_000;
 
 test('an image is fetched even if its first byte is slow to arrive', async (t) => {

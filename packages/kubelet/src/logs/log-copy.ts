@@ -104,7 +104,8 @@ export function criLines(lines: Buffer, stream: string, after?: string): Buffer 
     const end = newline < 0 ? lines.length : newline;
     let time = '';
     for (let from = start; from < end;) {
-      // A long line is split into several pieces. Docker puts a timestamp on every piece, but CRI puts one only on the first.
+      // A long line is split into several pieces. Docker puts a timestamp on every piece, but CRI puts one
+      // only on the first.
       const stamp =
         TIME.exec(lines.toString('latin1', from, Math.min(end, from + TIME_CHARS_MAX)))?.[0] ?? '';
       time = stamp.trimEnd() || time;

@@ -32,11 +32,12 @@ const LIMITS = { fileBytesMax: 10 * 1024 * 1024, filesMax: 5 };
 const SYNC_MS = 5_000;
 
 /**
- * Provides container logs as the files that log collectors expect. A CRI runtime writes these files itself. With a Docker engine, logs are
- * only copied while a pod on this node mounts the log folder. The logs of static pods are always copied, because `kubectl logs` may not
- * work when a static pod fails.
+ * Provides container logs as the files that log collectors expect. A CRI runtime writes these files itself.
+ * With a Docker engine, logs are only copied while a pod on this node mounts the log folder. The logs of
+ * static pods are always copied, because `kubectl logs` may not work when a static pod fails.
  * Invariants
- *   LOG-1  a pod's logs are kept as long as the pod exists, even if the kubelet does not know about the pod yet
+ *   LOG-1  a pod's logs are kept as long as the pod exists, even if the kubelet does not know about the pod
+ *          yet
  */
 export class LogFiles {
   readonly #options: LogFilesOptions & typeof LIMITS;
@@ -133,7 +134,10 @@ export class LogFiles {
     await symlink(target, join(folder, linkName(record))).catch(expecting('EEXIST'));
   }
 
-  /** Runs `work` and logs any error, so that a failure with one file does not prevent the others from being handled. */
+  /**
+   * Runs `work` and logs any error, so that a failure with one file does not prevent the others from being
+   * handled.
+   */
   async #attempt(name: string, work: () => Promise<void>): Promise<void> {
     await work().catch((err: unknown) =>
       this.#options.log.warn('failed to update a log file', { name, err: errorMessage(err) }),
@@ -176,8 +180,8 @@ export class LogFiles {
 
   async #removeOldFolders(): Promise<void> {
     const { workers } = this.#options;
-    // List the log folders first and the pods second. The kubelet knows a pod before its folder exists, so this order never deletes a new
-    // pod's folder as a leftover.
+    // List the log folders first and the pods second. The kubelet knows a pod before its folder exists, so
+    // this order never deletes a new pod's folder as a leftover.
     const names = await namesIn(this.#podDir);
     if (!workers.knowsAllPods) return; // LOG-1
     const uids = new Set([

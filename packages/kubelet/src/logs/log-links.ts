@@ -1,4 +1,7 @@
-/** The symlinks in `/var/log/containers`, whose names contain the pod name, namespace, container name and container id. */
+/**
+ * The symlinks in `/var/log/containers`, whose names contain the pod name, namespace, container name and
+ * container id.
+ */
 import { mkdir, readdir, rm, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { errorMessage, type Logger } from '@kubelab/component-base';
@@ -12,8 +15,8 @@ export function linkFolder(podDir: string): string {
 }
 
 /**
- * Returns the symlink name `<pod>_<namespace>_<container>-<id>.log`, which log collectors parse. Long names are truncated, as in
- * Kubernetes.
+ * Returns the symlink name `<pod>_<namespace>_<container>-<id>.log`, which log collectors parse. Long names
+ * are truncated, as in Kubernetes.
  */
 export function linkName({ pod, name, id }: ContainerRecord): string {
   const whole = `${pod.name}_${pod.namespace}_${name}-${id}`;
@@ -21,8 +24,8 @@ export function linkName({ pod, name, id }: ContainerRecord): string {
 }
 
 /**
- * Wraps a runtime that writes log files, so that a container's symlink is created when it starts, and removed before its log is.
- * `LogFiles` corrects the folder periodically, so an error here does not fail the call.
+ * Wraps a runtime that writes log files, so that a container's symlink is created when it starts, and removed
+ * before its log is. `LogFiles` corrects the folder periodically, so an error here does not fail the call.
  */
 export function linkingLogs(runtime: Runtime, podDir: string, log: Logger): Runtime {
   if (runtime.writesLogFiles !== true) return runtime;
@@ -36,7 +39,8 @@ export function linkingLogs(runtime: Runtime, podDir: string, log: Logger): Runt
     for (const name of await readdir(folder)) if (name.endsWith(`-${id}.log`)) await rm(join(folder, name));
   };
   const failed = (error: unknown) => log.debug('failed to update a log link', { err: errorMessage(error) });
-  // Inherit from the runtime instead of copying it, because a CRI runtime sets some of its properties only after it has started.
+  // Inherit from the runtime instead of copying it, because a CRI runtime sets some of its properties only
+  // after it has started.
   return Object.assign(Object.create(runtime) as Runtime, {
     async startContainer(id: string) {
       await runtime.startContainer(id);

@@ -10,8 +10,8 @@ import { keepingLogs, type RemovedLogsOptions } from './removed-logs.ts';
 test("the oldest pods' logs are deleted when space runs out, including logs from before a kubelet restart", async (t) => {
   const folder = await mkdtemp(join(tmpdir(), 'removed-logs-'));
   t.after(() => rm(folder, { recursive: true }));
-  // An empty PATH ensures that deleting logs runs no external program. Running a program for each pod with retained logs would make
-  // deletions progressively slower.
+  // An empty PATH ensures that deleting logs runs no external program. Running a program for each pod with
+  // retained logs would make deletions progressively slower.
   t.mock.property(process, 'env', { ...process.env, PATH: '' });
   const containerStatus = (id: string) => {
     const pod = { namespace: 'ns', name: id, uid: id };

@@ -29,8 +29,8 @@ interface Store extends RemovedLogsOptions {
 }
 
 /**
- * Returns the log folder (`/var/log`) and the folder for the logs of removed pods (`/var/log/removed-pods`). The second folder has the same
- * layout as `/var/log/pods`.
+ * Returns the log folder (`/var/log`) and the folder for the logs of removed pods (`/var/log/removed-pods`).
+ * The second folder has the same layout as `/var/log/pods`.
  */
 export function logPlaces(flags: KubeletFlags): { readonly folder: string; readonly removedPods: string } {
   const folder = dirname(flags['pod-logs-dir']);
@@ -44,13 +44,16 @@ export interface RemovedPod extends PodIdentity {
 
 /** The file that stores the `RemovedPod` information next to the pod's logs. */
 const POD_FILE = 'pod.json';
-/** The log of one container instance may use at most 1/RUN_SHARE of the total space. A longer log is cut to its last lines. */
+/**
+ * The log of one container instance may use at most 1/RUN_SHARE of the total space. A longer log is cut to
+ * its last lines.
+ */
 const RUN_SHARE = 4;
 const BLOCK_BYTES = 512;
 
 /**
- * Wraps a runtime so that it retains the log of every removed container, which can then be read after the pod is deleted. If there is not
- * enough space, the logs of the oldest pods are deleted.
+ * Wraps a runtime so that it retains the log of every removed container, which can then be read after the pod
+ * is deleted. If there is not enough space, the logs of the oldest pods are deleted.
  */
 export function keepingLogs(options: RemovedLogsOptions): Runtime {
   const { flags, runtime, log } = options;
@@ -59,7 +62,8 @@ export function keepingLogs(options: RemovedLogsOptions): Runtime {
   const store: Store = { ...options, bytesMax, folder: logPlaces(flags).removedPods, sizes: new Map() };
   /** Serializes cleanups, so that one does not delete files while another measures their size. */
   const clearing = new Semaphore(1);
-  // Inherit from the runtime instead of copying it, because a CRI runtime sets some of its properties only after it has started.
+  // Inherit from the runtime instead of copying it, because a CRI runtime sets some of its properties only
+  // after it has started.
   return Object.assign(Object.create(runtime) as Runtime, {
     async removeContainer(id: string) {
       try {
@@ -94,8 +98,8 @@ async function keep(options: Store, record: ContainerRecord): Promise<void> {
 }
 
 /**
- * Deletes the oldest pods' logs until the total is within `bytesMax`. Only the changed pod is measured again, so that removals do not get
- * slower as more pods are retained.
+ * Deletes the oldest pods' logs until the total is within `bytesMax`. Only the changed pod is measured again,
+ * so that removals do not get slower as more pods are retained.
  */
 async function makeRoom({ folder, bytesMax, sizes }: Store, changed: string): Promise<void> {
   if (sizes.size === 0) {

@@ -2,8 +2,8 @@ import { readdir, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 
 /**
- * Renames `0.log` to `0.log.20260101-120000`, deletes the oldest files beyond the limit, and returns the new path. If a log is rotated more
- * than once in a second, the timestamp is advanced to keep names unique.
+ * Renames `0.log` to `0.log.20260101-120000`, deletes the oldest files beyond the limit, and returns the new
+ * path. If a log is rotated more than once in a second, the timestamp is advanced to keep names unique.
  */
 export async function rotate(path: string, filesMax: number, nowMs: number): Promise<string> {
   const folder = dirname(path);

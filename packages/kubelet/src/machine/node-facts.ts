@@ -111,7 +111,10 @@ export function evictionThresholds(flags: KubeletFlags): Threshold[] {
   ];
 }
 
-/** Returns the resources reserved for Kubernetes and the system. An explicit list of CPUs overrides the reserved CPU count. */
+/**
+ * Returns the resources reserved for Kubernetes and the system. An explicit list of CPUs overrides the
+ * reserved CPU count.
+ */
 function reservedAmounts(flags: KubeletFlags, cpus: CpuSet | undefined): Record<string, number>[] {
   const reserved = (['kube-reserved', 'system-reserved'] as const).map((name) =>
     parseReserved(name, flags[name]),
@@ -125,10 +128,16 @@ export function sizeOf(quantities: Quantities): NodeSize {
   return { cpuMillis: cpu, memoryBytes: memory };
 }
 
-/** Exceptions to `ownPaths`: pods may mount these folders. In kubeadm's layout, control plane pods and volume drivers need them. */
+/**
+ * Exceptions to `ownPaths`: pods may mount these folders. In kubeadm's layout, control plane pods and volume
+ * drivers need them.
+ */
 const SHARED_WITH_PODS = new Set(['/etc/kubernetes', '/var/lib/kubelet', '/var/lib/kubelet/pki']);
 
-/** Returns the paths that pods may not mount: the socket of a shared engine, and every folder that holds the node's state or keys. */
+/**
+ * Returns the paths that pods may not mount: the socket of a shared engine, and every folder that holds the
+ * node's state or keys.
+ */
 export function ownPaths(flags: KubeletFlags): string[] {
   const keys = [flags.kubeconfig, flags['tls-private-key-file'], flags['images-client-key']];
   const files = [...keys, flags['pod-cidr-file'], flags['cert-dir']];

@@ -4,7 +4,10 @@ import { parseNetwork, splitList } from '@kubelab/component-base/ip';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { writeState } from '../files.ts';
 
-/** Stores the node's pod CIDR in a file, so that the engine can start with it before the API server is available. */
+/**
+ * Stores the node's pod CIDR in a file, so that the engine can start with it before the API server is
+ * available.
+ */
 export class PodCidrFile {
   readonly #path: string | undefined;
   #cidr: string | undefined;
@@ -21,7 +24,10 @@ export class PodCidrFile {
     return this.#cidr;
   }
 
-  /** Stores the value from the API. Returns true if it has changed. The write is atomic, so readers never get an incomplete file. */
+  /**
+   * Stores the value from the API. Returns true if it has changed. The write is atomic, so readers never get
+   * an incomplete file.
+   */
   async set(cidr: string): Promise<boolean> {
     if (cidr === this.#cidr || !areNetworks(cidr)) return false;
     if (this.#path !== undefined) {

@@ -56,7 +56,10 @@ export async function systemInfo(): Promise<SystemInfo> {
   };
 }
 
-/** Returns the machine's capacity. Ephemeral storage is the size of the disk that contains `rootDir`, which pods share. */
+/**
+ * Returns the machine's capacity. Ephemeral storage is the size of the disk that contains `rootDir`, which
+ * pods share.
+ */
 async function machineCapacity(rootDir: string): Promise<Record<string, string>> {
   const disk = await diskBytes(rootDir);
   return {
@@ -69,7 +72,10 @@ async function machineCapacity(rootDir: string): Promise<Record<string, string>>
   };
 }
 
-/** Returns the size of the disk that holds `path`. If the path does not exist yet, its nearest existing parent folder is used. */
+/**
+ * Returns the size of the disk that holds `path`. If the path does not exist yet, its nearest existing parent
+ * folder is used.
+ */
 async function diskBytes(path: string): Promise<number | undefined> {
   try {
     const { blocks, bsize } = await statfs(path);

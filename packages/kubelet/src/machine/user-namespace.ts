@@ -8,7 +8,10 @@ const ALL_IDS = 2 ** 32 - 1;
 
 type Reader = (path: string) => Promise<string>;
 
-/** Returns the UID or GID ranges that are mapped in this process's user namespace, or undefined if all IDs are mapped. */
+/**
+ * Returns the UID or GID ranges that are mapped in this process's user namespace, or undefined if all IDs are
+ * mapped.
+ */
 export async function mappedIds(kind: 'uid' | 'gid', read: Reader) {
   const ranges = [...(await read(`/proc/self/${kind}_map`)).matchAll(/(\d+) +\d+ +(\d+)/g)].map(
     ([, first, count]) => ({ first: Number(first), end: Number(first) + Number(count) }),
@@ -21,8 +24,8 @@ export async function isInUserNamespace(read: Reader = textOrEmpty): Promise<boo
 }
 
 /**
- * Returns the lowest OOM score that this node can assign. Going below the parent's score requires CAP_SYS_RESOURCE in the host's user
- * namespace.
+ * Returns the lowest OOM score that this node can assign. Going below the parent's score requires
+ * CAP_SYS_RESOURCE in the host's user namespace.
  */
 export async function lowestOomScore(read: Reader = textOrEmpty): Promise<number> {
   const [, mask = '0'] = /^CapEff:\s*([0-9a-f]+)$/m.exec(await read('/proc/self/status')) ?? [];
@@ -32,7 +35,8 @@ export async function lowestOomScore(read: Reader = textOrEmpty): Promise<number
 }
 
 /**
- * Returns an error message if the pod uses a UID or GID that is not mapped on this node. The kernel would only report "invalid argument".
+ * Returns an error message if the pod uses a UID or GID that is not mapped on this node. The kernel would
+ * only report "invalid argument".
  */
 export async function unmappedIdProblem(
   { spec }: Pick<PodObject, 'spec'>,

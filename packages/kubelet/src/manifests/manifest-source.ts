@@ -12,7 +12,10 @@ import { readManifest } from './read-manifest.ts';
 
 export interface ManifestOptions extends Pick<KubeletContext, 'clock' | 'log' | 'nodeName' | 'flags'> {
   readonly headers: Record<string, string>;
-  /** Called with all static pods after each change. `isComplete` is false until every source has been read once. */
+  /**
+   * Called with all static pods after each change. `isComplete` is false until every source has been read
+   * once.
+   */
   onPods(pods: readonly PodObject[], isComplete: boolean): void;
 }
 
@@ -22,9 +25,9 @@ const MANIFEST_BYTES_MAX = 4 * 1024 * 1024;
 const HTTP_TIMEOUT_MS = 10_000;
 
 /**
- * Reads the static pod manifests, and then watches them for changes. Resolves after the first read. If a file becomes invalid, its pod
- * keeps running until the next periodic check, as in Kubernetes. A partially written file therefore does not terminate the pod.
- * A failed read never stops a pod.
+ * Reads the static pod manifests, and then watches them for changes. Resolves after the first read. If a file
+ * becomes invalid, its pod keeps running until the next periodic check, as in Kubernetes. A partially written
+ * file therefore does not terminate the pod. A failed read never stops a pod.
  */
 export async function watchManifests(options: ManifestOptions, signal: AbortSignal): Promise<void> {
   const found = new Map<string, readonly PodObject[]>();
@@ -56,8 +59,8 @@ export async function watchManifests(options: ManifestOptions, signal: AbortSign
 }
 
 /**
- * If several manifests define the same pod, the one whose file name sorts first is used. For example, `web.yaml` takes precedence over its
- * copy `web.yaml.bak`.
+ * If several manifests define the same pod, the one whose file name sorts first is used. For example,
+ * `web.yaml` takes precedence over its copy `web.yaml.bak`.
  */
 function withoutDuplicates(
   found: ReadonlyMap<string, readonly PodObject[]>,

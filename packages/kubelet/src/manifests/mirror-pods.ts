@@ -11,10 +11,16 @@ export interface MirrorPodsOptions extends Pick<KubeletContext, 'client' | 'cloc
 }
 
 const RETRY_MS = 2_000;
-/** The delay before a deleted mirror pod is recreated. `kubectl delete` hangs if the pod is recreated before kubectl starts its watch. */
+/**
+ * The delay before a deleted mirror pod is recreated. `kubectl delete` hangs if the pod is recreated before
+ * kubectl starts its watch.
+ */
 const ABSENCE_MS = 1_000;
 
-/** Maintains one mirror pod in the API for each static pod: deleted ones are created again, and those without a static pod are deleted. */
+/**
+ * Maintains one mirror pod in the API for each static pod: deleted ones are created again, and those without
+ * a static pod are deleted.
+ */
 export class MirrorPods {
   readonly #options: MirrorPodsOptions;
   readonly #mirrors = new Map<string, PodObject>();
@@ -46,7 +52,10 @@ export class MirrorPods {
     this.kick();
   }
 
-  /** Returns the object to which a pod's status is written. For a static pod, this is its mirror pod, or undefined if there is none yet. */
+  /**
+   * Returns the object to which a pod's status is written. For a static pod, this is its mirror pod, or
+   * undefined if there is none yet.
+   */
   target(pod: PodObject): PodObject | undefined {
     if (!isStaticPod(pod)) return pod;
     const mirror = this.#mirrors.get(objectKey(pod));

@@ -12,8 +12,8 @@ export interface ManifestOrigin {
 }
 
 /**
- * Reads the pods of a manifest: a Pod or a PodList in YAML or JSON. As upstream, unknown fields are ignored. They are
- * added to `ignored`.
+ * Reads the pods of a manifest: a Pod or a PodList in YAML or JSON. As upstream, unknown fields are ignored.
+ * They are added to `ignored`.
  */
 export async function readManifest(
   bytes: Uint8Array,
@@ -57,8 +57,8 @@ async function podsOf(text: string, ignored: string[]): Promise<Pod[]> {
 }
 
 /**
- * Returns an error message if a static pod refers to API objects. That is not allowed, because it must be able to run without the API
- * server.
+ * Returns an error message if a static pod refers to API objects. That is not allowed, because it must be
+ * able to run without the API server.
  */
 function refusal(pod: Pod): string | undefined {
   const reference = apiReferenceOf(pod);

@@ -50,9 +50,11 @@ export interface NodeNetworkOptions extends Pick<KubeletContext, 'nodeName' | 'c
 }
 
 /**
- * Sets up the node's part of the pod network, like flannel: routes to the other nodes' pods, masquerade to the outside, host ports.
+ * Sets up the node's part of the pod network, like flannel: routes to the other nodes' pods, masquerade to
+ * the outside, host ports.
  * Invariants
- *   NET-1  the kubelet changes only the routes that it has marked as its own, and only its own nft table or iptables chains
+ *   NET-1  the kubelet changes only the routes that it has marked as its own, and only its own nft table or
+ *          iptables chains
  */
 export class NodeNetwork {
   readonly #options: NodeNetworkOptions;
@@ -93,8 +95,8 @@ export class NodeNetwork {
     const wanted = [...fallbackRoutes(clusterCidr), ...wantedRoutes(nodes, nodeName)];
     const { routeTable = readRouteTable } = this.#options;
     const situation = async () => `${JSON.stringify(wanted)}\n${await routeTable()}`;
-    // Only run `ip` if the desired routes or the kernel's route table have changed. Nodes change often but routes rarely do, and reading a
-    // file is much cheaper than running a program.
+    // Only run `ip` if the desired routes or the kernel's route table have changed. Nodes change often but
+    // routes rarely do, and reading a file is much cheaper than running a program.
     if (this.#settledRoutes !== (await situation())) {
       await this.#applyRoutes(wanted, families);
       this.#settledRoutes = await situation();
@@ -169,8 +171,8 @@ export class NodeNetwork {
   }
 
   /**
-   * Deletes the conntrack entries for newly added UDP host ports. Rules only apply to new flows, so a client that reuses its port would
-   * otherwise never reach the new pod.
+   * Deletes the conntrack entries for newly added UDP host ports. Rules only apply to new flows, so a client
+   * that reuses its port would otherwise never reach the new pod.
    */
   async #forgetUdp(ports: readonly HostPort[]): Promise<void> {
     const { run = runCommand } = this.#options;
@@ -200,7 +202,8 @@ async function readRouteTable(): Promise<string> {
   const [ipv4 = '', ipv6 = ''] = await Promise.all(
     ['/proc/net/route', '/proc/net/ipv6_route'].map(readState),
   );
-  // Keep only the columns that define an IPv6 route, because other columns are usage counters that keep changing.
+  // Keep only the columns that define an IPv6 route, because other columns are usage counters that keep
+  // changing.
   const routes = ipv6
     .split('\n')
     .map((line) => line.split(/\s+/).filter((_, i) => i === 0 || i === 1 || i === 4 || i === 9));

@@ -51,8 +51,8 @@ const HARD_GRACE_SECONDS = 1;
 const CLEAN_UP_MS_MAX = 30_000;
 
 /**
- * Monitors the node's resources, reports pressure conditions, and evicts pods one at a time until the pressure is relieved. It also evicts
- * pods that exceed their disk limits.
+ * Monitors the node's resources, reports pressure conditions, and evicts pods one at a time until the
+ * pressure is relieved. It also evicts pods that exceed their disk limits.
  */
 export class EvictionManager {
   readonly #options: EvictionManagerOptions;
@@ -120,7 +120,8 @@ export class EvictionManager {
       else if (!this.#metSinceMs.has(threshold)) this.#metSinceMs.set(threshold, now);
     }
     for (const { threshold } of met) this.#seenAtMs.set(pressureOf(threshold), now);
-    // A pressure condition stays set for a while after the pressure has ended, so that the condition does not flap.
+    // A pressure condition stays set for a while after the pressure has ended, so that the condition does not
+    // flap.
     for (const [pressure, seenMs] of this.#seenAtMs) {
       if (now - seenMs > flags['eviction-pressure-transition-period']) this.#seenAtMs.delete(pressure);
     }

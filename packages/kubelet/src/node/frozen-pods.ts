@@ -1,6 +1,7 @@
 /**
- * Thaws the pods that a save, backup or reset has left frozen, because it was killed or suspended. A command that
- * still needs the freeze touches the pod's freezer file every second: see `freeze-pods.ts` in the lab package.
+ * Thaws the pods that a save, backup or reset has left frozen, because it was killed or suspended. A command
+ * that still needs the freeze touches the pod's freezer file every second: see `freeze-pods.ts` in the lab
+ * package.
  */
 import { readFileSync } from 'node:fs';
 import { stat, writeFile } from 'node:fs/promises';

@@ -56,7 +56,9 @@ export class GarbageCollector {
     });
   }
 
-  /** Removes the containers of finished pods, and then all unused images. Called when the disk is nearly full. */
+  /**
+   * Removes the containers of finished pods, and then all unused images. Called when the disk is nearly full.
+   */
   async reclaim(): Promise<void> {
     const { runtime, workers } = this.#options;
     for (const { id, pod, state } of (await runtime.listPods()).containers) {

@@ -1,4 +1,7 @@
-/** Terminates the pods when the node shuts down, in upstream's order: regular pods first, then critical ones in the remaining time. */
+/**
+ * Terminates the pods when the node shuts down, in upstream's order: regular pods first, then critical ones
+ * in the remaining time.
+ */
 import type { KubeletContext } from '../context.ts';
 import { isCritical } from '../core/eviction.ts';
 import { GRACE_SECONDS_DEFAULT, type PodObject } from '../core/types.ts';
@@ -27,8 +30,8 @@ const STOPPING_TAINT = 'kubelab.dev/stopping';
 const STATUS_MS = 2000;
 
 /**
- * Returns the shutdown grace periods. If `--shutdown-grace-period` is not set, default periods apply when the whole node shuts down. If
- * only the kubelet stops, there is no such default, and the pods keep running.
+ * Returns the shutdown grace periods. If `--shutdown-grace-period` is not set, default periods apply when the
+ * whole node shuts down. If only the kubelet stops, there is no such default, and the pods keep running.
  */
 export function shutdownPeriods(flags: KubeletFlags, isNodeShutdown: boolean): ShutdownPeriods {
   const totalMs = flags['shutdown-grace-period'];
@@ -46,12 +49,14 @@ export async function shutDown(deps: ShutdownDeps, periods: ShutdownPeriods): Pr
   workers.isClosed = true;
   const before = workers.admitted();
   // As in upstream, become NotReady first. Otherwise the scheduler sends replacement pods here, which are
-  // rejected and replaced in a loop. A node that is already tainted stays Ready, so that its DNS server is used.
+  // rejected and replaced in a loop. A node that is already tainted stays Ready, so that its DNS server is
+  // used.
   if (reporter.node?.spec?.taints?.some(({ key }) => key === STOPPING_TAINT) !== true)
     reporter.update({ isShuttingDown: true });
   await endPods(deps, periods);
   reporter.update({ isShuttingDown: true });
-  // The wait has a timeout, because the API server may be down, for example if it was one of this node's static pods.
+  // The wait has a timeout, because the API server may be down, for example if it was one of this node's
+  // static pods.
   const written = Promise.all(before.map(({ metadata }) => statuses.flush(metadata.uid)));
   await Promise.race([written, clock.sleep(STATUS_MS)]);
 }

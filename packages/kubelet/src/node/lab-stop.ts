@@ -29,9 +29,9 @@ const interruptedOf = (rootDir: string) => join(rootDir, 'interrupted-containers
 const readIds = async (rootDir: string) => (await textOrEmpty(interruptedOf(rootDir))).split('\n');
 
 /**
- * Announces that the kubelet takes requests, deletes those for the previous kubelet, and returns the runtime that
- * it must use. A Job's container may exit with 0 on SIGTERM without having done its work, so that runtime
- * reports it as interrupted.
+ * Announces that the kubelet takes requests, deletes those for the previous kubelet, and returns the runtime
+ * that it must use. A Job's container may exit with 0 on SIGTERM without having done its work, so that
+ * runtime reports it as interrupted.
  */
 export async function prepareLabStop(runtime: Runtime, rootDir: string): Promise<Runtime> {
   await mkdir(requestsOf(rootDir), { recursive: true });

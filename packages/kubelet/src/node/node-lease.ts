@@ -49,7 +49,8 @@ export async function renewNodeLease(options: NodeLeaseOptions, signal: AbortSig
   while (!signal.aborted) {
     // Measure the interval from the start of this renewal, so that a slow response does not lengthen it.
     const startMs = clock.monotonic();
-    const nextMs = startMs + msToBeat(clock.now(), intervalMs); // The interval, rounded to a shared clock tick.
+    // The interval, rounded to a shared clock tick.
+    const nextMs = startMs + msToBeat(clock.now(), intervalMs);
 
     try {
       lease = await renewOnce(options, lease, timeoutMs); // Sets spec.renewTime to the current time.

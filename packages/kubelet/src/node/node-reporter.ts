@@ -40,11 +40,14 @@ export interface NodeState {
 
 type Addition = Pick<NodeStatusInput, 'devices' | 'volumesInUse'>;
 
-/** An unchanged status is still written at this interval, for clients that check the heartbeat times of its conditions. */
+/**
+ * An unchanged status is still written at this interval, for clients that check the heartbeat times of its
+ * conditions.
+ */
 const HEARTBEAT_MS = 5 * 60_000;
 /**
- * How long a restarted kubelet waits for the runtime before it updates a Ready node's status. The node stays Ready meanwhile, so its pods
- * are not moved.
+ * How long a restarted kubelet waits for the runtime before it updates a Ready node's status. The node stays
+ * Ready meanwhile, so its pods are not moved.
  */
 const RUNTIME_WAIT_MS = 5_000;
 /** How long a status update waits for the runtime before it uses the runtime's previous response. */
@@ -68,7 +71,10 @@ export class NodeReporter {
   readonly #additions: (() => Addition | Promise<Addition>)[] = [];
   #state: NodeState = { runtimeVersion: undefined, pressures: new Set(), isShuttingDown: false };
   #node: NodeObject | undefined;
-  /** The initial value forces a status write at startup, so that a fresh heartbeat shows that the node is back. */
+  /**
+   * The initial value forces a status write at startup, so that a fresh heartbeat shows that the node is
+   * back.
+   */
   #writtenAtMs = Number.NEGATIVE_INFINITY;
   readonly #pause = new Pause();
   #images: readonly ImageInfo[] | undefined;
@@ -105,13 +111,14 @@ export class NodeReporter {
   }
 
   /**
-   * Handles a change to the Node by someone else. If the Node was marked NotReady because of missed heartbeats, the status is written
-   * again. Extended resources that others have added become allocatable.
+   * Handles a change to the Node by someone else. If the Node was marked NotReady because of missed
+   * heartbeats, the status is written again. Extended resources that others have added become allocatable.
    */
   observe(node: NodeObject): void {
     if (this.#node === undefined) return;
     if (node.metadata.uid !== this.#node.metadata.uid) {
-      // A different UID means that the Node was deleted and recreated. The new Node has no status, so report it.
+      // A different UID means that the Node was deleted and recreated. The new Node has no status, so report
+      // it.
       this.#node = node;
       this.report();
       return;
@@ -172,8 +179,8 @@ export class NodeReporter {
         await this.#restoreLabels();
       } catch (err) {
         logFailure(log, 'failed to update the node status', err);
-        // NotFound means that someone deleted the Node on purpose. Do not register it again until the kubelet restarts or someone else
-        // creates the Node.
+        // NotFound means that someone deleted the Node on purpose. Do not register it again until the kubelet
+        // restarts or someone else creates the Node.
         if (isStatus(err, 'NotFound')) {
           await this.#pause.take(clock, updateMs, signal);
           continue;
@@ -277,8 +284,8 @@ export class NodeReporter {
   }
 
   /**
-   * Refreshes the parts of the status that come from the runtime. A hung runtime must not block the update that
-   * reports it, so the wait is limited. Only `pods/pleg.ts` decides that a slow runtime is down.
+   * Refreshes the parts of the status that come from the runtime. A hung runtime must not block the update
+   * that reports it, so the wait is limited. Only `pods/pleg.ts` decides that a slow runtime is down.
    */
   async #refreshFromRuntime(): Promise<void> {
     if (this.#state.runtimeVersion === undefined) {
@@ -344,8 +351,8 @@ export function parseTaints(texts: readonly string[]): Taint[] {
 }
 
 /**
- * Returns a patch that replaces the whole address list if two addresses have the same type. A strategic merge patch merges addresses by
- * type, which would collapse a node's two InternalIPs into one.
+ * Returns a patch that replaces the whole address list if two addresses have the same type. A strategic merge
+ * patch merges addresses by type, which would collapse a node's two InternalIPs into one.
  */
 function wholeAddresses(addresses: NodeStatus['addresses'] = []): object {
   const types = new Set(addresses.map(({ type }) => type));
@@ -353,8 +360,8 @@ function wholeAddresses(addresses: NodeStatus['addresses'] = []): object {
 }
 
 /**
- * Returns patch entries that set each of the Node's allocatable extended resources to null. A patch can only remove a resource this way,
- * because it leaves omitted fields unchanged.
+ * Returns patch entries that set each of the Node's allocatable extended resources to null. A patch can only
+ * remove a resource this way, because it leaves omitted fields unchanged.
  */
 function withdrawn(node: NodeObject | undefined): Record<string, null> {
   const names = Object.keys(extendedResources({ capacity: node?.status?.allocatable }));
@@ -374,7 +381,8 @@ function kubeletFields(node: NodeObject | undefined, usesCniPlugin: boolean): No
     allocatable,
     conditions,
     daemonEndpoints,
-    // Older API servers drop `declaredFeatures`. Fill it in, so that the missing field does not look like a status change.
+    // Older API servers drop `declaredFeatures`. Fill it in, so that the missing field does not look like a
+    // status change.
     declaredFeatures: status.declaredFeatures ?? [...DECLARED_FEATURES],
     features: status.features,
     images: status.images,

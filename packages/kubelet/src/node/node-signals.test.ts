@@ -12,7 +12,10 @@ const MI = 2 ** 20;
 const KUBELET = 7;
 const CONTAINER = 8;
 
-/** Returns the files of a v2 cgroup that has used `seconds` of CPU time and `mi` MiB of memory, plus 50 MiB of reclaimable cache. */
+/**
+ * Returns the files of a v2 cgroup that has used `seconds` of CPU time and `mi` MiB of memory, plus 50 MiB of
+ * reclaimable cache.
+ */
 const v2 = (path: string, mi: number, seconds: number): Files => ({
   [`sys/fs/cgroup${path}/memory.current`]: `${(mi + 50) * MI}\n`,
   [`sys/fs/cgroup${path}/memory.stat`]: `inactive_file ${50 * MI}\n`,
@@ -40,7 +43,10 @@ const inV1 = (top: string, kubelet: string, container: string): Files => ({
   [`proc/${CONTAINER}/cgroup`]: `4:memory:${container}\n3:cpu,cpuacct:${container}\n0::/\n`,
 });
 
-/** In each of these setups, the node uses 200 MiB of memory, its container uses 30 MiB, and the whole machine uses 6000 MiB. */
+/**
+ * In each of these setups, the node uses 200 MiB of memory, its container uses 30 MiB, and the whole machine
+ * uses 6000 MiB.
+ */
 const MACHINES: Readonly<Record<string, Files>> = {
   'a container on cgroup v2, with a cgroup namespace': {
     ...inV2('/', '/init', '/kubepods/c0ffee'),

@@ -5,15 +5,24 @@ import { diskFigures } from '../volumes/volume-usage.ts';
 
 export interface NodeSignalsOptions {
   readonly rootDir: string;
-  /** The node's memory capacity. It can be less than the machine's memory, because the node's cgroup may have a limit. */
+  /**
+   * The node's memory capacity. It can be less than the machine's memory, because the node's cgroup may have
+   * a limit.
+   */
   readonly memoryBytes: number;
-  /** The counters of the node's own cgroup, as shown by `kubectl top node`. They exclude other programs on the machine. */
+  /**
+   * The counters of the node's own cgroup, as shown by `kubectl top node`. They exclude other programs on the
+   * machine.
+   */
   nodeStats(): Promise<ContainerStats | undefined>;
   /** The path with the runtime's images; undefined if they are on the same disk as volumes. */
   imagePath(): Promise<string | undefined>;
 }
 
-/** Measures the eviction signals: available memory, disk space and PIDs. Signals that cannot be measured on this node are omitted. */
+/**
+ * Measures the eviction signals: available memory, disk space and PIDs. Signals that cannot be measured on
+ * this node are omitted.
+ */
 export async function nodeSignals(options: NodeSignalsOptions): Promise<Measurements> {
   const [memory, node, image, pids] = await Promise.all([
     memorySignal(options),
@@ -43,14 +52,20 @@ export async function diskSignals(path: string): Promise<Disk | undefined> {
   };
 }
 
-/** Measures available memory: the declared capacity minus the working set of all processes and pods, which excludes reclaimable caches. */
+/**
+ * Measures available memory: the declared capacity minus the working set of all processes and pods, which
+ * excludes reclaimable caches.
+ */
 async function memorySignal(options: NodeSignalsOptions): Promise<Measurement | undefined> {
   const capacity = options.memoryBytes;
   const stats = await options.nodeStats();
   return stats && { available: capacity - stats.workingSetBytes, capacity };
 }
 
-/** Measures the available process IDs. A node has no PID limit of its own, so the machine's limit and usage are used. */
+/**
+ * Measures the available process IDs. A node has no PID limit of its own, so the machine's limit and usage
+ * are used.
+ */
 export async function processSignal(): Promise<Measurement | undefined> {
   const running = Number(/ \d+\/(\d+) /.exec(await textOrEmpty('/proc/loadavg'))?.[1]);
   const capacity = Number.parseInt(await textOrEmpty('/proc/sys/kernel/pid_max'), 10);

@@ -116,7 +116,8 @@ for (const version of [1, 2]) {
     assert.deepEqual(await read(''), [weight('3072', '118'), none + quota, String(2 ** 31)]);
     assert.deepEqual(await read('/besteffort'), [weight('2', '1'), none + quota, none]);
 
-    // The pod's CPU limit is raised before its containers are resized, and its memory limit is lowered only afterwards.
+    // The pod's CPU limit is raised before its containers are resized, and its memory limit is lowered only
+    // afterwards.
     const resized = pod('equal', { resources: { limits: { cpu: '2', memory: '16Mi' } } });
     const limitsNow = async () => (await read('/podequal')).slice(1);
     await assert.rejects(

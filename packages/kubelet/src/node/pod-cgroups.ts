@@ -24,7 +24,10 @@ export interface PodCgroupsOptions {
   readonly root: string;
   readonly log: Logger;
   readonly size: NodeSize;
-  /** The resources that all pods may use together: the node's size minus what is reserved for its own processes. */
+  /**
+   * The resources that all pods may use together: the node's size minus what is reserved for its own
+   * processes.
+   */
   readonly allocatable: NodeSize;
   /** `--pod-max-pids`, if it is positive. */
   readonly podPids?: number | undefined;
@@ -92,7 +95,9 @@ export class PodCgroups {
     this.#controllers = [...controllersOf(options.size), ...(hasPids ? ['pids'] : [])];
   }
 
-  /** Limits all pods together to the allocatable resources. Returns false if the node does not permit that. */
+  /**
+   * Limits all pods together to the allocatable resources. Returns false if the node does not permit that.
+   */
   async enforceAllocatable(): Promise<boolean> {
     const { allocatable, size, log, podPids = 0 } = this.#options;
     const memoryBytes = allocatable.memoryBytes < size.memoryBytes ? allocatable.memoryBytes : undefined;
@@ -112,7 +117,9 @@ export class PodCgroups {
     }
   }
 
-  /** Creates the parent cgroup for the pod's containers. Returns undefined if the node does not permit that. */
+  /**
+   * Creates the parent cgroup for the pod's containers. Returns undefined if the node does not permit that.
+   */
   async prepare(pod: PodObject): Promise<string | undefined> {
     const cgroup = `${this.#parent}${QOS_FOLDERS[podQosClass(pod)]}/pod${pod.metadata.uid}`;
     try {
@@ -131,8 +138,8 @@ export class PodCgroups {
   }
 
   /**
-   * Applies the new limits to the pod's cgroup. Limits that increase are written before `change` resizes the containers, and limits that
-   * decrease are written afterwards.
+   * Applies the new limits to the pod's cgroup. Limits that increase are written before `change` resizes the
+   * containers, and limits that decrease are written afterwards.
    */
   async resize(before: PodObject, pod: PodObject, change: () => Promise<void>): Promise<void> {
     const cgroup = this.parentOf(pod);
@@ -152,7 +159,9 @@ export class PodCgroups {
     await this.#weighClasses();
   }
 
-  /** Returns the pod's memory usage, including memory-backed volumes, or undefined if the pod has no cgroup. */
+  /**
+   * Returns the pod's memory usage, including memory-backed volumes, or undefined if the pod has no cgroup.
+   */
   async memoryUsage(pod: PodObject): Promise<number | undefined> {
     const cgroup = this.parentOf(pod);
     if (cgroup === undefined || !this.#controllers.includes('memory')) return undefined;
@@ -228,8 +237,8 @@ export class PodCgroups {
     for (const [folder, own] of Map.groupBy(files, ([file]) => dirname(file))) {
       const isNew = (await mkdir(join(this.#mount, folder), { recursive: true })) !== undefined;
       for (const [file, value] of own) {
-        // Write synchronously only if the cgroup is new and so uses no memory. In an existing cgroup, lowering a limit can block until
-        // memory is freed.
+        // Write synchronously only if the cgroup is new and so uses no memory. In an existing cgroup,
+        // lowering a limit can block until memory is freed.
         if (isNew) writeFileSync(join(this.#mount, file), value);
         else await writeFile(join(this.#mount, file), value);
       }
@@ -238,8 +247,8 @@ export class PodCgroups {
   }
 
   /**
-   * Enables the controllers in the cgroup's ancestors. In cgroup v2, a controller's files only exist if the parent delegates that
-   * controller.
+   * Enables the controllers in the cgroup's ancestors. In cgroup v2, a controller's files only exist if the
+   * parent delegates that controller.
    */
   async #delegate(cgroup: string): Promise<void> {
     if (this.#delegating.has(dirname(cgroup))) return;

@@ -14,7 +14,10 @@ interface Entry {
 export const FRESH_MS = 1_000;
 const ENTRIES_MAX = 500;
 
-/** Reads ConfigMaps, Secrets and RuntimeClasses by name, because a kubelet may only read the objects that its pods reference. */
+/**
+ * Reads ConfigMaps, Secrets and RuntimeClasses by name, because a kubelet may only read the objects that its
+ * pods reference.
+ */
 export class ObjectStore {
   readonly #client: KubeClient;
   readonly #clock: Clock;

@@ -29,7 +29,10 @@ export interface OptionalPart {
   /** A plugin type, and the drivers of that type that register with this optional part of the kubelet. */
   readonly drivers?: DriversOfType;
   readonly volumes?: DriverVolumes;
-  /** The node's CPUs that can be assigned exclusively to a container. `cpusOf` returns the CPUs that a container was assigned. */
+  /**
+   * The node's CPUs that can be assigned exclusively to a container. `cpusOf` returns the CPUs that a
+   * container was assigned.
+   */
   readonly assignableCpus?: readonly number[];
   cpusOf?(podUid: string, container: string): readonly number[];
 
@@ -47,7 +50,10 @@ export interface OptionalPart {
   resizeProblem?(pod: PodObject): string | undefined;
   /** Called when the pod has terminated, and again when it is deleted. */
   release?(podUid: string): Promise<void>;
-  /** Lists the pods that hold resources. The kubelet uses the list to release the resources of pods that were deleted while it was down. */
+  /**
+   * Lists the pods that hold resources. The kubelet uses the list to release the resources of pods that were
+   * deleted while it was down.
+   */
   podUids?(): Promise<Iterable<string>>;
 }
 
@@ -59,7 +65,10 @@ export interface Grant {
   readonly annotations?: Readonly<Record<string, string>>;
 }
 
-/** Builds the `UnexpectedAdmissionError` rejection for a pod whose devices, CPUs or memory could not be allocated. */
+/**
+ * Builds the `UnexpectedAdmissionError` rejection for a pod whose devices, CPUs or memory could not be
+ * allocated.
+ */
 export function allocationRefusal(error: unknown): Refusal {
   const message = `Allocate failed due to ${errorMessage(error)}, which is unexpected`;
   return { reason: 'UnexpectedAdmissionError', message };

@@ -1,6 +1,6 @@
 /**
- * The kubelet's optional parts, in admission order. A part is only loaded if the node needs it. `docker-api` is not listed, because it is a
- * separate program that runs for as long as `kubelab docker` does.
+ * The kubelet's optional parts, in admission order. A part is only loaded if the node needs it. `docker-api`
+ * is not listed, because it is a separate program that runs for as long as `kubelab docker` does.
  */
 import { join } from 'node:path';
 import { pathExists } from '@kubelab/component-base/path-exists';
@@ -23,8 +23,8 @@ const PARTS: readonly ((needs: Needs) => false | Promise<PartModule>)[] = [
 ];
 
 /**
- * Loads the optional parts that the node needs, and appends them to `parts`. Throws if a part's flags are invalid or do not match its saved
- * state.
+ * Loads the optional parts that the node needs, and appends them to `parts`. Throws if a part's flags are
+ * invalid or do not match its saved state.
  */
 export async function loadOptionalParts(
   given: Omit<PartContext, 'folder' | 'parts'>,
@@ -40,8 +40,8 @@ export async function loadOptionalParts(
 }
 
 /**
- * Determines which optional parts the node needs. The CPU manager is needed if one of its flags is set, or if it has a state file to check.
- * The same goes for the memory manager.
+ * Determines which optional parts the node needs. The CPU manager is needed if one of its flags is set, or if
+ * it has a state file to check. The same goes for the memory manager.
  */
 function needsOf({ facts, flags, folder, usesCniPlugin }: PartContext): Needs {
   const isSet = (prefix: string) =>

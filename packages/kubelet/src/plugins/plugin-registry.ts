@@ -16,8 +16,8 @@ export interface PluginRegistryOptions extends Pick<KubeletContext, 'clock' | 'l
 
 const GATHER_MS = 100;
 /**
- * The folder is rescanned at this interval, because some file systems have no change notifications, and to retry drivers that returned an
- * error.
+ * The folder is rescanned at this interval, because some file systems have no change notifications, and to
+ * retry drivers that returned an error.
  */
 const RESCAN_MS = 10_000;
 const ANSWER_MS = 10_000;
@@ -36,8 +36,8 @@ interface Found {
 }
 
 /**
- * Starts the plugin registry, through which drivers register with the kubelet's optional features (`parts`). Does nothing if the node does
- * not support plugins.
+ * Starts the plugin registry, through which drivers register with the kubelet's optional features (`parts`).
+ * Does nothing if the node does not support plugins.
  */
 export async function registerDrivers(
   { clock, facts, log }: KubeletContext,
@@ -58,7 +58,10 @@ export async function registerDrivers(
 /** Finds the drivers whose sockets are in the kubelet's registration folder. */
 export class PluginRegistry {
   readonly #options: PluginRegistryOptions;
-  /** Keyed by the socket's path and creation time, because a driver that restarts creates a new socket at the same path. */
+  /**
+   * Keyed by the socket's path and creation time, because a driver that restarts creates a new socket at the
+   * same path.
+   */
   readonly #found = new Map<string, Found>();
   #timer: Timer | undefined;
   #isScanning = false;

@@ -4,9 +4,14 @@ export interface RegisteredPlugin {
 }
 
 export interface PluginSetOptions<T extends RegisteredPlugin> {
-  /** Connects to a plugin. Throws if the plugin cannot be used, in which case the plugin is notified that its registration failed. */
+  /**
+   * Connects to a plugin. Throws if the plugin cannot be used, in which case the plugin is notified that its
+   * registration failed.
+   */
   connect(name: string, socket: string, versions: readonly string[]): Promise<T>;
-  /** Called when plugins were added or removed. The callback should throw if it fails to report the change. */
+  /**
+   * Called when plugins were added or removed. The callback should throw if it fails to report the change.
+   */
   onChange?(plugins: readonly T[]): Promise<void>;
 }
 

@@ -29,7 +29,10 @@ const PREEMPTION_POLL_MS = 200;
 /** The workers of preempted pods, each with the time until which new pods wait for it to stop. */
 const preempted = new WeakMap<PodWorkerHandle, number>();
 
-/** Returns the reason to reject the pod, if any. Calls `reserve` when its requests begin to count against the node. */
+/**
+ * Returns the reason to reject the pod, if any. Calls `reserve` when its requests begin to count against the
+ * node.
+ */
 export async function admitPod(
   deps: PodDeps,
   pod: PodObject,
@@ -45,8 +48,9 @@ export async function admitPod(
 }
 
 /**
- * Runs the node's admission checks, and returns the rejection, if any. The checks are synchronous, so that two pods cannot both get the
- * last unit of a resource. If a critical pod needs room, this preempts other pods.
+ * Runs the node's admission checks, and returns the rejection, if any. The checks are synchronous, so that
+ * two pods cannot both get the last unit of a resource. If a critical pod needs room, this preempts other
+ * pods.
  */
 function nodeRefusal(deps: PodDeps, pod: PodObject, fresh?: NodeObject): Refusal | undefined {
   const { facts, nodes, parts, reporter, workers } = deps;
@@ -88,8 +92,8 @@ async function awaitPreempted({ clock, workers }: PodDeps, pod: PodObject): Prom
 }
 
 /**
- * Asks the kubelet's optional resource managers to allocate the pod's devices, CPUs and NUMA nodes. Returns the reason if one of them
- * rejects the pod.
+ * Asks the kubelet's optional resource managers to allocate the pod's devices, CPUs and NUMA nodes. Returns
+ * the reason if one of them rejects the pod.
  */
 async function partRefusal(deps: PodDeps, pod: PodObject): Promise<Refusal | undefined> {
   await awaitPreempted(deps, pod);

@@ -41,8 +41,8 @@ const CRASH_SHOWN_MS = 2000;
 /** A new sandbox is reported on its own if the first image takes longer than this. */
 const SLOW_IMAGE_MS = 500;
 /**
- * The pause after a `RestartAllContainers` restart. Such restarts have no back-off, so a pod that fails immediately could otherwise
- * overload the node.
+ * The pause after a `RestartAllContainers` restart. Such restarts have no back-off, so a pod that fails
+ * immediately could otherwise overload the node.
  */
 const RESTART_ALL_PAUSE_MS = 1000;
 
@@ -63,8 +63,9 @@ export interface PassContext {
 }
 
 /**
- * Carries out a plan in upstream's order: wait for the volumes, stop containers, create the sandbox, and start
- * containers. Returns true if a container was stopped or started, so that the next sync should follow at once.
+ * Carries out a plan in upstream's order: wait for the volumes, stop containers, create the sandbox, and
+ * start containers. Returns true if a container was stopped or started, so that the next sync should follow
+ * at once.
  */
 export async function carryOut(context: PassContext, plan: PodPlan, before: PodSnapshot): Promise<boolean> {
   const { deps, podState, waker } = context;
@@ -144,7 +145,10 @@ async function startInput(
   return { pod, action, snapshot, volumes, image, objects, runtimeHandler };
 }
 
-/** Kills and removes the containers in `runs` without a grace period or hooks. The sandbox and the volumes are kept. */
+/**
+ * Kills and removes the containers in `runs` without a grace period or hooks. The sandbox and the volumes are
+ * kept.
+ */
 export async function restartAll(
   { deps, podState, waker }: PassContext,
   runs: readonly ContainerRecord[],
@@ -162,14 +166,17 @@ export async function restartAll(
   waker.retryAfter(WHOLE_POD, RESTART_ALL_PAUSE_MS);
 }
 
-/** The built-in network rarely fails, so pods only ask the runtime about it once the node has reported a problem. */
+/**
+ * The built-in network rarely fails, so pods only ask the runtime about it once the node has reported a
+ * problem.
+ */
 function mayLackNetwork({ reporter, usesCniPlugin }: PodDeps): boolean {
   return usesCniPlugin || lacksCniPlugin(reporter.node?.status?.conditions);
 }
 
 /**
- * Returns true and schedules a retry if the pod must wait for the CNI plugin. As in upstream, only host-network pods start before the
- * plugin is ready, since the plugin itself runs in such a pod.
+ * Returns true and schedules a retry if the pod must wait for the CNI plugin. As in upstream, only
+ * host-network pods start before the plugin is ready, since the plugin itself runs in such a pod.
  */
 async function waitsForNetwork({ deps, podState, waker }: PassContext, plan: PodPlan): Promise<boolean> {
   if (plan.newSandbox === undefined || podState.pod.spec.hostNetwork === true) return false;
@@ -304,7 +311,8 @@ async function tryStart(
   const key = retryKey(podState, input.action.container);
   podState.applied.set(name, resources);
   try {
-    // Container starts have priority over sandbox creation, so that pods that already have a sandbox finish starting first.
+    // Container starts have priority over sandbox creation, so that pods that already have a sandbox finish
+    // starting first.
     const record = await traced(deps.clock, 'container', name, () =>
       deps.starts.run(() => startContainer(deps, input), true),
     );
@@ -317,7 +325,8 @@ async function tryStart(
     if (!(error instanceof StartError)) throw error;
     podState.waiting.set(name, error.waiting);
     logSyncError(deps, podState, actionError('StartContainer', name, error.waiting));
-    // The container was created and then failed. The next pass sees that it has exited, and applies the crash loop back-off.
+    // The container was created and then failed. The next pass sees that it has exited, and applies the crash
+    // loop back-off.
     if (error.leavesContainer) {
       podState.snapshot = undefined;
       waker.after(0);

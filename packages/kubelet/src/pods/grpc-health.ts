@@ -10,8 +10,8 @@ const SERVING = 1;
 const FRAME_HEADER_BYTES = 5;
 
 /**
- * Calls `grpc.health.v1.Health/Check` directly over HTTP/2. No gRPC library is needed, because the request has just one string field and
- * the response just one enum field.
+ * Calls `grpc.health.v1.Health/Check` directly over HTTP/2. No gRPC library is needed, because the request
+ * has just one string field and the response just one enum field.
  */
 export function probeGrpc(host: string, port: number, service: string, timeoutMs: number): Promise<Outcome> {
   return new Promise((resolve) => {
@@ -23,7 +23,8 @@ export function probeGrpc(host: string, port: number, service: string, timeoutMs
     const fail = (output: string) => finish({ ok: false, output });
     const within = `within ${goDuration(timeoutMs)}`;
     const deadline = 'context deadline exceeded';
-    // Report every connection error as a timeout, because upstream's client keeps trying to connect until the timeout.
+    // Report every connection error as a timeout, because upstream's client keeps trying to connect until the
+    // timeout.
     const noConnection = () =>
       fail(`timeout: failed to connect service "${hostPort(host, port)}" ${within}: ${deadline}`);
     let isConnected = false;
@@ -83,7 +84,8 @@ function rpcError(code: string, message: string): string {
 }
 
 /**
- * Encodes a health check request as an uncompressed gRPC message, with the service name in field 1. An empty name checks the whole server.
+ * Encodes a health check request as an uncompressed gRPC message, with the service name in field 1. An empty
+ * name checks the whole server.
  */
 export function frame(service: string): Buffer {
   const name = Buffer.from(service);

@@ -35,8 +35,9 @@ const RETRY_MS_MIN = 100;
 const RETRY_MS_MAX = 1_000;
 
 /**
- * Runs the pod lifecycle event generator (PLEG), which reports changes in the container runtime until the signal is aborted. It uses the
- * runtime's events to see changes quickly, and relists periodically to catch any that it missed.
+ * Runs the pod lifecycle event generator (PLEG), which reports changes in the container runtime until the
+ * signal is aborted. It uses the runtime's events to see changes quickly, and relists periodically to catch
+ * any that it missed.
  */
 export async function runPleg(options: PlegOptions, signal: AbortSignal): Promise<void> {
   const { runtime, clock, log } = options;

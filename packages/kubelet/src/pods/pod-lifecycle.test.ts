@@ -1,4 +1,6 @@
-/** Follows one pod through a kubelet with a fake clock. `pod-worker.test.ts` has the cases that need files. */
+/**
+ * Follows one pod through a kubelet with a fake clock. `pod-worker.test.ts` has the cases that need files.
+ */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { Event, getCondition, type NewObject, Pod } from '@kubelab/api';

@@ -9,8 +9,10 @@
  * `HandlePodCleanups` in pkg/kubelet/kubelet_pods.go.
  *
  * Invariants
- *   MANAGER-1  no container is started or removed before both the API's pods and the runtime's containers are known
- *   MANAGER-2  if a reset restores a pod with the same UID, the pod starts again once its earlier containers have been removed
+ *   MANAGER-1  no container is started or removed before both the API's pods and the runtime's containers are
+ *              known
+ *   MANAGER-2  if a reset restores a pod with the same UID, the pod starts again once its earlier containers
+ *              have been removed
  */
 import { isMirrorPod, MEMBERS_SCHEDULER, objectKey, Pod } from '@kubelab/api';
 import type { DeepReadonly, Informer } from '@kubelab/client';
@@ -80,7 +82,8 @@ export class PodManager {
     const workers = [...this.#workers.values()].filter(({ pod }) => isStaticPod(pod));
     for (const worker of workers) if (!this.#static.has(worker.uid)) worker.remove(worker.pod);
     for (const [uid, pod] of this.#static) {
-      // A changed manifest defines a new pod with the same name but a new uid. Do not start the new pod until the old one is gone.
+      // A changed manifest defines a new pod with the same name but a new uid. Do not start the new pod until
+      // the old one is gone.
       const isHeld = workers.some(
         (worker) => worker.uid !== uid && worker.pod.metadata.name === pod.metadata.name,
       );
@@ -95,7 +98,10 @@ export class PodManager {
     this.#begin();
   }
 
-  /** Watches the container runtime until the signal is aborted. The workers then stop, but their pods keep running. */
+  /**
+   * Watches the container runtime until the signal is aborted. The workers then stop, but their pods keep
+   * running.
+   */
   async run(signal: AbortSignal): Promise<void> {
     this.#deps.serviceVariables.start(signal);
     await runPleg(
@@ -122,7 +128,9 @@ export class PodManager {
     for (const worker of this.#workers.values()) worker.stop();
   }
 
-  /** Stops a pod's containers after `freeze`. A pod that is being deleted has already run its preStop hooks. */
+  /**
+   * Stops a pod's containers after `freeze`. A pod that is being deleted has already run its preStop hooks.
+   */
   stopContainers(pod: PodObject, snapshot: PodSnapshot, graceSeconds: number): Promise<void> {
     const isDeletionRequested = pod.metadata.deletionTimestamp !== undefined;
     const withHooks = isDeletionRequested ? { ...pod, spec: { containers: [] } } : pod;
@@ -144,7 +152,10 @@ export class PodManager {
     this.#deps.reporter.update({ runtimeVersion });
   }
 
-  /** Handles a periodic relist. Resyncs each pod whose cached state differs from the runtime's, and removes containers that have no pod. */
+  /**
+   * Handles a periodic relist. Resyncs each pod whose cached state differs from the runtime's, and removes
+   * containers that have no pod.
+   */
   #onStates(states: readonly StateEntry[]): void {
     const running = Map.groupBy(
       states.filter(({ isRunning }) => isRunning),
@@ -253,8 +264,8 @@ export class PodManager {
 }
 
 /**
- * Reports whether a lab reset deleted and restored the pod while the watch was disconnected. Only a reset clears a pod's
- * `deletionTimestamp` or `startTime`.
+ * Reports whether a lab reset deleted and restored the pod while the watch was disconnected. Only a reset
+ * clears a pod's `deletionTimestamp` or `startTime`.
  */
 function wasRestored(old: PodObject, pod: PodObject): boolean {
   return (

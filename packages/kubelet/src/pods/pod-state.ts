@@ -54,9 +54,14 @@ export class PodState {
   resizeProblem: ResizeProblem | undefined;
   /** When the pod's pending resize was first deferred, on the monotonic clock. */
   deferredAtMs: number | undefined;
-  /** Set while containers are being changed to the allocated resources, with the last error if there was one. */
+  /**
+   * Set while containers are being changed to the allocated resources, with the last error if there was one.
+   */
   resizing: { readonly error?: string } | undefined;
-  /** The pod's cached state in the container runtime. Undefined if the state has to be read from the runtime again. */
+  /**
+   * The pod's cached state in the container runtime. Undefined if the state has to be read from the runtime
+   * again.
+   */
   snapshot: PodSnapshot | undefined;
   /** The handler of the pod's RuntimeClass, once it has been looked up. */
   runtimeHandler: string | undefined;
@@ -97,7 +102,10 @@ export class PodState {
     this.pod = withAllocation(pod, this.#allocation);
   }
 
-  /** Returns the pod with its requested resources if they differ from the allocated resources, and otherwise undefined. */
+  /**
+   * Returns the pod with its requested resources if they differ from the allocated resources, and otherwise
+   * undefined.
+   */
   get wantedResize(): PodObject | undefined {
     return isResized(this.#asked, this.#allocation) ? this.#asked : undefined;
   }
@@ -183,7 +191,9 @@ export class PodState {
     return this.readSnapshot();
   }
 
-  /** Returns the newest known status. Readiness gates and other components' conditions are taken from the API. */
+  /**
+   * Returns the newest known status. Readiness gates and other components' conditions are taken from the API.
+   */
   previous(): DeepReadonly<PodStatus> | undefined {
     const inApi = this.pod.status;
     if (this.#status === undefined || isPodTerminal({ status: inApi })) return inApi;

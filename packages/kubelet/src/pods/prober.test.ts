@@ -7,7 +7,9 @@ import type { ContainerSpec, PodObject } from '../core/types.ts';
 import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
 import { Prober } from './prober.ts';
 
-/** A fake runtime whose exec probes succeed or fail according to `answers`, which is keyed by command name. */
+/**
+ * A fake runtime whose exec probes succeed or fail according to `answers`, which is keyed by command name.
+ */
 class ProbedRuntime extends HollowRuntime {
   override readonly isHollow = false as never; // so that the prober really runs the probes
   readonly answers: Record<string, boolean> = {};

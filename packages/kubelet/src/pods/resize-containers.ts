@@ -63,8 +63,8 @@ interface Change extends ResourceChange {
 }
 
 /**
- * Applies the allocated resources to the pod and its running containers. Returns true if anything changed, in which case the pod must
- * be synced again.
+ * Applies the allocated resources to the pod and its running containers. Returns true if anything changed, in
+ * which case the pod must be synced again.
  * Invariants
  *   RESIZE-1  the status shows resources only once they are in effect
  *   RESIZE-2  a memory limit is not lowered below the current usage
@@ -89,7 +89,8 @@ export async function resizeContainers(context: PassContext, snapshot: PodSnapsh
     podState.resizing = {};
     podState.reportStatus(snapshot);
   }
-  // Containers that must restart to be resized are stopped first, so that the next sync does not count their memory usage.
+  // Containers that must restart to be resized are stopped first, so that the next sync does not count their
+  // memory usage.
   const restarts = changes.filter(({ needsRestart }) => needsRestart);
   for (const { record, spec } of restarts)
     await killContainer(context, { record, spec, reason: 'resized' }, snapshot);
@@ -101,7 +102,9 @@ export async function resizeContainers(context: PassContext, snapshot: PodSnapsh
   return true;
 }
 
-/** Resizes containers without restarting them. Returns false if that fails, in which case it is retried later. */
+/**
+ * Resizes containers without restarting them. Returns false if that fails, in which case it is retried later.
+ */
 async function resizeInPlace(context: PassContext, changes: readonly Change[]): Promise<boolean> {
   const { deps, podState, waker } = context;
   const { pod } = podState;
@@ -129,8 +132,8 @@ async function resizeInPlace(context: PassContext, changes: readonly Change[]): 
 }
 
 /**
- * RESIZE-2: throws if a new memory limit is not above the current usage. cgroup v1 would reject such a limit, and cgroup v2 would kill
- * processes.
+ * RESIZE-2: throws if a new memory limit is not above the current usage. cgroup v1 would reject such a limit,
+ * and cgroup v2 would kill processes.
  */
 async function checkMemoryUsage({ deps, podState }: PassContext, changes: readonly Change[]): Promise<void> {
   const problems: string[] = [];

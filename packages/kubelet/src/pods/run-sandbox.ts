@@ -8,8 +8,8 @@ import { newestByName, type PodObject, podIdentity, type PodSnapshot } from '../
 import { type PodDeps, runtimeFeatures } from './deps.ts';
 
 /**
- * Creates a new sandbox, and stops the containers in any earlier sandbox. The last instance of each container is kept, so that its log is
- * still available after a node restart.
+ * Creates a new sandbox, and stops the containers in any earlier sandbox. The last instance of each container
+ * is kept, so that its log is still available after a node restart.
  */
 export async function runSandbox(
   deps: PodDeps,
@@ -34,7 +34,8 @@ export async function runSandbox(
     const sandboxes = before.sandboxes.filter(({ id }) =>
       containers.some(({ sandboxId }) => sandboxId === id),
     );
-    // Stop a kept sandbox even if it is dead, because only then does the CNI plugin release its address and host ports.
+    // Stop a kept sandbox even if it is dead, because only then does the CNI plugin release its address and
+    // host ports.
     await Promise.all(
       before.sandboxes.map((old) =>
         sandboxes.includes(old) ? runtime.stopPodSandbox(old.id) : runtime.removePodSandbox(old.id),
@@ -48,7 +49,10 @@ export async function runSandbox(
   });
 }
 
-/** Returns the namespaces of the pod's sandbox and containers. Throws if the pod cannot get the user namespace that it requires. */
+/**
+ * Returns the namespaces of the pod's sandbox and containers. Throws if the pod cannot get the user namespace
+ * that it requires.
+ */
 export async function podNamespaces(
   deps: PodDeps,
   pod: PodObject,
@@ -65,7 +69,10 @@ async function endLeftOver({ runtime }: PodDeps, { id, state }: ContainerRecord)
   if (state === 'running') await runtime.stopContainer(id, LEFT_OVER_GRACE_SECONDS);
 }
 
-/** The grace period for containers in an old sandbox. It is short, because they have already lost their network. */
+/**
+ * The grace period for containers in an old sandbox. It is short, because they have already lost their
+ * network.
+ */
 const LEFT_OVER_GRACE_SECONDS = 2;
 
 /** The kernel's limit. */
@@ -80,7 +87,8 @@ function sandboxConfig(
   const { 'cluster-dns': clusterDns, 'cluster-domain': clusterDomain } = flags;
   const sysctls = pod.spec.securityContext?.sysctls ?? [];
   const { hostnameOverride } = pod.spec;
-  // `hostnameOverride` replaces both the host name and the subdomain, but only inside the pod: DNS records do not change.
+  // `hostnameOverride` replaces both the host name and the subdomain, but only inside the pod: DNS records do
+  // not change.
   const named = hostnameOverride
     ? { ...pod, spec: { ...pod.spec, hostname: hostnameOverride, subdomain: '' } }
     : pod;

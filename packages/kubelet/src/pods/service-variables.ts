@@ -5,9 +5,9 @@ import { isStaticPod } from '../core/static-pod.ts';
 import type { ContainerSpec, PodObject } from '../core/types.ts';
 
 /**
- * Provides the environment variables that describe Services. No process on a hollow node reads them, so such a
- * node only starts watching Services when a container refers to one as `$(NAME)`. Otherwise each of a thousand
- * nodes would cache every Service.
+ * Provides the environment variables that describe Services. No process on a hollow node reads them, so such
+ * a node only starts watching Services when a container refers to one as `$(NAME)`. Otherwise each of a
+ * thousand nodes would cache every Service.
  */
 export class ServiceVariables {
   readonly #informers: KubeletContext['informers'];

@@ -58,7 +58,10 @@ import { runHook } from './handlers.ts';
 import { podNamespaces } from './run-sandbox.ts';
 import { stopContainer } from './stop-pod.ts';
 
-/** Thrown if a container cannot be started. The error becomes the container's waiting reason until the next attempt. */
+/**
+ * Thrown if a container cannot be started. The error becomes the container's waiting reason until the next
+ * attempt.
+ */
 export class StartError extends Error {
   readonly waiting: WaitingReason;
   readonly retryAfterMs: number | undefined;
@@ -247,8 +250,8 @@ function checkSecurityModules(
 ): void {
   const problem = securityModuleProblem(pod, spec, features);
   if (problem !== undefined) throw new ConfigError(problem);
-  // If the host has no SELinux, the pod's SELinux labels are ignored instead of rejected. Helm charts that set such labels can then run on
-  // every node.
+  // If the host has no SELinux, the pod's SELinux labels are ignored instead of rejected. Helm charts that
+  // set such labels can then run on every node.
   if (seLinuxOptions(pod, spec) !== undefined && !features.seLinux)
     deps.event(
       pod,
@@ -259,7 +262,10 @@ function checkSecurityModules(
     );
 }
 
-/** Removes the capabilities that the node lacks. Most programs that ask for one, such as `SYS_MODULE`, also work without it. */
+/**
+ * Removes the capabilities that the node lacks. Most programs that ask for one, such as `SYS_MODULE`, also
+ * work without it.
+ */
 async function withinNode(
   deps: PodDeps,
   { pod, action }: StartInput,
@@ -289,7 +295,10 @@ function failed(deps: PodDeps, { pod, action }: StartInput, reason: string, mess
   return new StartError(reason, message);
 }
 
-/** Returns the ID of the container whose process namespace an ephemeral container shares (`targetContainerName`), if any. */
+/**
+ * Returns the ID of the container whose process namespace an ephemeral container shares
+ * (`targetContainerName`), if any.
+ */
 function targetOf({ pod, action, snapshot }: StartInput): string | undefined {
   const { name } = action.container.spec;
   const target = pod.spec.ephemeralContainers?.find(
@@ -303,7 +312,10 @@ function targetOf({ pod, action, snapshot }: StartInput): string | undefined {
   return record.id;
 }
 
-/** Runs the postStart hook. If the hook fails, stops the container and throws `StartError`; the restart policy then applies. */
+/**
+ * Runs the postStart hook. If the hook fails, stops the container and throws `StartError`; the restart policy
+ * then applies.
+ */
 export async function postStart(deps: PodDeps, input: StartInput, record: ContainerRecord): Promise<void> {
   const { pod, action } = input;
   const container = action.container.spec;
@@ -314,7 +326,8 @@ export async function postStart(deps: PodDeps, input: StartInput, record: Contai
   const { ok, output, isWarning } = await runHook(hook, target, TIMER_MS_MAX);
   if (isWarning === true) deps.event(pod, 'Warning', 'LifecycleHTTPFallback', output);
   if (ok) return;
-  // Omit the hook's output from the event, because it may contain secrets, and more users can read events than the pod's status.
+  // Omit the hook's output from the event, because it may contain secrets, and more users can read events
+  // than the pod's status.
   deps.event(pod, 'Warning', 'FailedPostStartHook', 'PostStartHook failed', container.name);
   const graceSeconds = pod.spec.terminationGracePeriodSeconds ?? GRACE_SECONDS_DEFAULT;
   await stopContainer(deps, pod, record, graceSeconds, target.podIp, { message: 'FailedPostStartHook' });
@@ -327,11 +340,12 @@ export async function postStart(deps: PodDeps, input: StartInput, record: Contai
 }
 
 /**
- * Returns the path of a seccomp profile in the first folder that contains it. If none does, returns the path in the first folder, so that
- * the error message names that path.
+ * Returns the path of a seccomp profile in the first folder that contains it. If none does, returns the path
+ * in the first folder, so that the error message names that path.
  */
 function profilePath({ facts, flags }: PodDeps, name: string): string {
-  // Users put seccomp profiles in the standard kubelet folder, so search that folder even if `--root-dir` points elsewhere.
+  // Users put seccomp profiles in the standard kubelet folder, so search that folder even if `--root-dir`
+  // points elsewhere.
   const folders = [facts.pluginDir ?? flags['root-dir'], flags['root-dir']];
   const paths = folders.map((folder) => join(folder, 'seccomp', name));
   return paths.find((path) => existsSync(path)) ?? paths[0] ?? name;

@@ -42,8 +42,10 @@ const CLEARABLE = [
  * one has replaced is skipped, unless it shows that a container has exited.
  * Invariants
  *   STATUS-3  a status is only written to the right pod: the request has the pod's uid as a precondition
- *   STATUS-4  the status is written again if another component has changed it, for example because the node was considered dead
- *   STATUS-5  other components' conditions stay as they are in the API, including those that the kubelet has not seen yet
+ *   STATUS-4  the status is written again if another component has changed it, for example because the node
+ *             was considered dead
+ *   STATUS-5  other components' conditions stay as they are in the API, including those that the kubelet has
+ *             not seen yet
  */
 export class StatusWriter {
   readonly #deps: WriterDeps;
@@ -87,7 +89,10 @@ export class StatusWriter {
     await this.#pending.get(uid)?.running;
   }
 
-  /** Forces the next status to be written even if it is unchanged. Call this when the pod's API object has been deleted or rolled back. */
+  /**
+   * Forces the next status to be written even if it is unchanged. Call this when the pod's API object has
+   * been deleted or rolled back.
+   */
   rewrite(uid: string): void {
     const entry = this.#pending.get(uid);
     if (entry !== undefined) entry.written = undefined;
@@ -139,8 +144,8 @@ export class StatusWriter {
       if (!isStatus(error, 'Conflict')) throw error;
       const { name, namespace, uid, resourceVersion } = known.metadata;
       const current = await this.#deps.client.get(Pod, { name, namespace }).catch((refusal: unknown) => {
-        // If the read is Forbidden, throw the original Conflict error instead. A kubelet may read only its own node's pods, so Forbidden
-        // means that a pod on another node now has this name.
+        // If the read is Forbidden, throw the original Conflict error instead. A kubelet may read only its
+        // own node's pods, so Forbidden means that a pod on another node now has this name.
         throw isStatus(refusal, 'Forbidden') ? error : refusal;
       });
       if (current.metadata.uid !== uid || current.metadata.resourceVersion === resourceVersion) throw error;
@@ -150,20 +155,25 @@ export class StatusWriter {
 
   async #patch(pod: PodObject, status: PodStatus): Promise<Pod> {
     const { name, namespace, uid, resourceVersion } = pod.metadata;
-    // A merge patch replaces the whole list of conditions, including those that other clients have set. The patch therefore includes the
-    // resourceVersion, so that it fails if the pod has changed since its conditions were read.
+    // A merge patch replaces the whole list of conditions, including those that other clients have set. The
+    // patch therefore includes the resourceVersion, so that it fails if the pod has changed since its
+    // conditions were read.
     const conditions = mergeConditions(status.conditions, pod.status?.conditions);
     const cleared = Object.fromEntries(CLEARABLE.map((field) => [field, status[field] ?? null]));
     return this.#deps.client.patch(
       Pod,
       { name, namespace },
-      { metadata: { uid, resourceVersion }, status: { ...status, ...cleared, conditions } }, // STATUS-3, STATUS-5
+      // STATUS-3, STATUS-5
+      { metadata: { uid, resourceVersion }, status: { ...status, ...cleared, conditions } },
       { subresource: 'status', type: 'merge' },
     );
   }
 }
 
-/** Returns the newer of the cached pod and the result of the last write, because the informer may not have seen that write yet. */
+/**
+ * Returns the newer of the cached pod and the result of the last write, because the informer may not have
+ * seen that write yet.
+ */
 function newer(pod: PodObject, accepted: PodObject | undefined): PodObject {
   return accepted?.metadata.uid === pod.metadata.uid && versionOf(accepted) > versionOf(pod) ? accepted : pod;
 }

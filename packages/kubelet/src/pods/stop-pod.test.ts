@@ -9,7 +9,10 @@ import { stopContainers } from './stop-pod.ts';
 
 const identity = { name: 'p', namespace: 'default', uid: 'u' };
 
-/** Sets up a pod with two sidecars and an app container. `endsAfterMs` is how long each container takes to stop. */
+/**
+ * Sets up a pod with two sidecars and an app container. `endsAfterMs` is how long each container takes to
+ * stop.
+ */
 function setUp(endsAfterMs: Record<string, number>) {
   const clock = new FakeClock();
   const startMs = clock.monotonic();

@@ -6,12 +6,18 @@ import { containerNamed, type PodObject, podContainers, type PodSnapshot } from 
 import type { PodDeps } from './deps.ts';
 import { runHook } from './handlers.ts';
 
-/** The minimum grace period of a container, even if hooks or other containers have used up the pod's grace period, as in upstream. */
+/**
+ * The minimum grace period of a container, even if hooks or other containers have used up the pod's grace
+ * period, as in upstream.
+ */
 const GRACE_SECONDS_MIN = 2;
 /** How long after the grace period an unfinished preStop hook is abandoned. */
 const LATE_HOOK_MS = 10_000;
 
-/** An operation that stops a pod's containers. `hurry` shortens the grace period of those that are still running. */
+/**
+ * An operation that stops a pod's containers. `hurry` shortens the grace period of those that are still
+ * running.
+ */
 export interface StopInProgress {
   readonly done: Promise<void>;
   graceSeconds: number;
@@ -19,9 +25,9 @@ export interface StopInProgress {
 }
 
 /**
- * Stops all running containers. First, all preStop hooks run concurrently. Then the regular containers are stopped, followed by the
- * sidecars in reverse start order. When the grace period ends, any containers that are still running are stopped without waiting for their
- * turn.
+ * Stops all running containers. First, all preStop hooks run concurrently. Then the regular containers are
+ * stopped, followed by the sidecars in reverse start order. When the grace period ends, any containers that
+ * are still running are stopped without waiting for their turn.
  */
 export function stopContainers(
   deps: PodDeps,
@@ -48,7 +54,8 @@ export function stopContainers(
       (other) => pod.spec.containers.some(({ name }) => name === other.name) || sidecarIndex(other) > index,
     );
     const turn = Promise.all(earlier.flatMap(({ id }) => gone.get(id)?.promise ?? [])).then(() => true);
-    // If the pod is deleted again with a shorter grace period, the wait is interrupted and the loop continues with the new deadline.
+    // If the pod is deleted again with a shorter grace period, the wait is interrupted and the loop continues
+    // with the new deadline.
     for (let isTurn = false; !isTurn && clock.monotonic() < untilMs;) {
       const waited = new AbortController();
       const signal = AbortSignal.any([waited.signal, hurried.signal]);
@@ -90,13 +97,19 @@ export function stopContainers(
 }
 
 export interface StopOptions {
-  /** Waits until it is this container's turn to stop, and returns the seconds that are left of the grace period. */
+  /**
+   * Waits until it is this container's turn to stop, and returns the seconds that are left of the grace
+   * period.
+   */
   readonly untilTurn?: () => Promise<number>;
   /** The message of the `Killing` event, which says why the container is being stopped. */
   readonly message?: string;
 }
 
-/** Runs the preStop hook and asks the container to stop. Kills the container if it is still running after the grace period. */
+/**
+ * Runs the preStop hook and asks the container to stop. Kills the container if it is still running after the
+ * grace period.
+ */
 export async function stopContainer(
   deps: PodDeps,
   pod: PodObject,

@@ -10,8 +10,8 @@ const IDS_PER_POD = 65_536;
 const DEFAULT_POOL: IdRange = { first: IDS_PER_POD, count: 2 ** 32 - 2 * IDS_PER_POD };
 
 /**
- * Assigns a range of the node's user and group IDs to each pod with `hostUsers: false`. The range is recorded in `pods/<uid>/userns`, so
- * it is released together with the pod's folder.
+ * Assigns a range of the node's user and group IDs to each pod with `hostUsers: false`. The range is recorded
+ * in `pods/<uid>/userns`, so it is released together with the pod's folder.
  * Invariants
  *   USERNS-1  a pod keeps its range, and no other pod on the node has it, even across kubelet restarts
  */
@@ -56,8 +56,9 @@ export class UserNamespaces {
   }
 
   /**
-   * Returns the first ID of each block that pods may use. As upstream, the subordinate IDs of the user `kubelet` replace the default pool.
-   * A node that is itself in a user namespace can only hand out the IDs that it has.
+   * Returns the first ID of each block that pods may use. As upstream, the subordinate IDs of the user
+   * `kubelet` replace the default pool. A node that is itself in a user namespace can only hand out the IDs
+   * that it has.
    */
   async #blocks(): Promise<IteratorObject<number>> {
     const [pool, groups] = await Promise.all([this.#pool('/etc/subuid'), this.#pool('/etc/subgid')]);

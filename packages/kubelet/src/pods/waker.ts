@@ -1,8 +1,8 @@
 import { type Clock, setWallTimer, type Timer } from '@kubelab/component-base';
 
 /**
- * The backoff for retrying failed work. Retries use a timer, because a failure can resolve itself without any event that would wake the pod
- * worker.
+ * The backoff for retrying failed work. Retries use a timer, because a failure can resolve itself without any
+ * event that would wake the pod worker.
  */
 const RETRY_MS_MIN = 500;
 const RETRY_MS_MAX = 10_000;
@@ -21,7 +21,10 @@ export class Waker {
     this.#kick = kick;
   }
 
-  /** Wakes the worker after this delay, including time for which the machine sleeps. The earliest request wins. */
+  /**
+   * Wakes the worker after this delay, including time for which the machine sleeps. The earliest request
+   * wins.
+   */
   after(delayMs: number): void {
     if (this.#isStopped) return;
     const atMs = this.#clock.monotonic() + delayMs;
@@ -36,7 +39,10 @@ export class Waker {
     this.#timer = { atMs, timer };
   }
 
-  /** Records that `what` has failed. It is not retried before the delay is over, even if the worker wakes earlier. */
+  /**
+   * Records that `what` has failed. It is not retried before the delay is over, even if the worker wakes
+   * earlier.
+   */
   retryAfter(what: string, delayMs: number): void {
     this.#notBeforeMs.set(what, this.#clock.monotonic() + delayMs);
     this.after(delayMs);

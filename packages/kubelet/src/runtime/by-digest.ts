@@ -1,6 +1,6 @@
 /**
- * The repository under which loaded images get an extra tag that contains their digest. Image archives contain no digests, so a loaded
- * image could not otherwise be found by digest.
+ * The repository under which loaded images get an extra tag that contains their digest. Image archives
+ * contain no digests, so a loaded image could not otherwise be found by digest.
  */
 const DIGEST_REPOSITORY = 'kubelab.dev/by-digest';
 

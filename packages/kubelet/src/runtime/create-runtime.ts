@@ -26,7 +26,8 @@ export async function createRuntime({ flags, nodeName, clock, podCidr }: Runtime
   }
   if (isCriEndpoint(endpoint)) {
     const { criRuntime } = await import('./cri/cri-runtime.ts');
-    // If `--cgroup-root` is `/`, let the runtime choose the parent cgroup, because containers cannot be placed directly in the root cgroup.
+    // If `--cgroup-root` is `/`, let the runtime choose the parent cgroup, because containers cannot be
+    // placed directly in the root cgroup.
     const cgroupParent = flags['cgroup-root'] === '/' ? undefined : flags['cgroup-root'];
     const folders = { logRoot: flags['pod-logs-dir'], stateDir: flags['root-dir'] };
     return criRuntime({ ...folders, endpoint, nodeName, clock, cgroupParent });

@@ -1,8 +1,9 @@
 /**
- * Pure functions that convert between image names and aliases such as `127.0.0.1:10260/docker.io/library/web:1`.
+ * Pure functions that convert between image names and aliases such as
+ * `127.0.0.1:10260/docker.io/library/web:1`.
  *
- * CRI cannot import images. To load an image, the kubelet serves it from a built-in registry under an alias, and the runtime pulls it from
- * there. The image keeps the alias, because CRI cannot rename images either.
+ * CRI cannot import images. To load an image, the kubelet serves it from a built-in registry under an alias,
+ * and the runtime pulls it from there. The image keeps the alias, because CRI cannot rename images either.
  *
  * Docker and containerd also pull from the image cache under an alias, which the kubelet removes afterwards.
  */

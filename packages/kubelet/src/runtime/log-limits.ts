@@ -9,8 +9,8 @@ export interface LogLimits {
 }
 
 /**
- * Returns the log limits that the flags set. The defaults are left to the caller, because they depend on whether the kubelet or the runtime
- * writes the files.
+ * Returns the log limits that the flags set. The defaults are left to the caller, because they depend on
+ * whether the kubelet or the runtime writes the files.
  */
 export function logLimits(flags: LogLimitFlags): Partial<LogLimits> {
   const { 'container-log-max-size': size, 'container-log-max-files': filesMax } = flags;

@@ -14,8 +14,8 @@ export function hasOomGroups(): boolean {
 }
 
 /**
- * Makes an OOM kill apply to all processes of a running container. Docker has no option to set this before the
- * start, and a CRI runtime is only asked to set it for a container with a memory limit.
+ * Makes an OOM kill apply to all processes of a running container. Docker has no option to set this before
+ * the start, and a CRI runtime is only asked to set it for a container with a memory limit.
  */
 export async function killAsGroup(
   runtime: Pick<Runtime, 'containerPid'>,

@@ -11,8 +11,8 @@ interface ProcessEntry {
 }
 
 /**
- * Kills a process in a container, together with its descendants. `pid` is the pid that the engine reports, which may be from a different
- * PID namespace. Only processes in the container's cgroup are ever killed.
+ * Kills a process in a container, together with its descendants. `pid` is the pid that the engine reports,
+ * which may be from a different PID namespace. Only processes in the container's cgroup are ever killed.
  */
 export async function killProcessTree(containerId: string, pid: number): Promise<void> {
   const processes = await processesOf(containerId);
@@ -22,8 +22,8 @@ export async function killProcessTree(containerId: string, pid: number): Promise
 
 /** Returns the PIDs of the process and its descendants, as seen in this PID namespace. */
 export function treeOf(processes: readonly ProcessEntry[], enginePid: number): number[] {
-  // `namespacePids` ends with the process's PID inside its container, so ignore that entry. The exception is a list with only one PID,
-  // because a pod with `hostPID` has no PID namespace of its own.
+  // `namespacePids` ends with the process's PID inside its container, so ignore that entry. The exception is
+  // a list with only one PID, because a pod with `hostPID` has no PID namespace of its own.
   const root = processes.find(({ namespacePids: pids }) =>
     (pids.length === 1 ? pids : pids.slice(0, -1)).includes(enginePid),
   );

@@ -22,7 +22,9 @@ const MASKED = [
 ];
 const READONLY = ['/proc/bus', '/proc/fs', '/proc/irq', '/proc/sys', '/proc/sysrq-trigger'];
 
-/** Returns upstream's lists. Every runtime gets them, because a runtime's own defaults depend on its version. */
+/**
+ * Returns upstream's lists. Every runtime gets them, because a runtime's own defaults depend on its version.
+ */
 export function protectedPaths({ privileged, unmaskedProc }: ContainerSecurity) {
   const hidesNothing = privileged || unmaskedProc === true;
   return { maskedPaths: hidesNothing ? [] : MASKED, readonlyPaths: hidesNothing ? [] : READONLY };

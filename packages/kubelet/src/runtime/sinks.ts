@@ -1,6 +1,9 @@
 import { Writable } from 'node:stream';
 
-/** Creates a writable stream that passes each chunk to `take`. If `take` returns a promise, the next chunk waits for it. */
+/**
+ * Creates a writable stream that passes each chunk to `take`. If `take` returns a promise, the next chunk
+ * waits for it.
+ */
 export function sinkOf(take: (chunk: Buffer) => Promise<void> | void): Writable {
   return new Writable({
     write(chunk: Buffer, _encoding, done) {

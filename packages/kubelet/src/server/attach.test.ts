@@ -17,7 +17,10 @@ interface Line {
   readonly text: string;
 }
 
-/** A runtime whose container writes some lines before a client attaches, and more while the client is attached. */
+/**
+ * A runtime whose container writes some lines before a client attaches, and more while the client is
+ * attached.
+ */
 class TalkingRuntime extends HollowRuntime {
   readonly log: Line[] = [];
   state: 'running' | 'exited' = 'running';

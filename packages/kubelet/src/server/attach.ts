@@ -17,10 +17,12 @@ const END_POLLS_MAX = 100;
 /**
  * Attaches clients to containers.
  *
- * `kubectl run -i` only attaches once the pod is running, and by then the container may have written output or exited. So the first client
- * that attaches to a newly started container receives the output from the beginning.
+ * `kubectl run -i` only attaches once the pod is running, and by then the container may have written output
+ * or exited. So the first client that attaches to a newly started container receives the output from the
+ * beginning.
  *
- * kubectl 1.36 and later read the log before they attach. For those clients, the output continues where the log ended.
+ * kubectl 1.36 and later read the log before they attach. For those clients, the output continues where the
+ * log ended.
  */
 export class Attacher {
   readonly #runtime: Runtime;
@@ -33,13 +35,19 @@ export class Attacher {
     this.#clock = clock;
   }
 
-  /** Records that a client has read a container's whole log, so that the next attach does not send those bytes again. */
+  /**
+   * Records that a client has read a container's whole log, so that the next attach does not send those bytes
+   * again.
+   */
   logWasRead(id: string, bytes: number): void {
     this.#forget();
     this.#logReads.set(id, { bytes, atMs: this.#clock.now() });
   }
 
-  /** Whether a client can attach: the container is running, or it has just exited and no client has seen its output. */
+  /**
+   * Whether a client can attach: the container is running, or it has just exited and no client has seen its
+   * output.
+   */
   accepts(record: ContainerRecord): boolean {
     return record.state === 'running' || (record.state === 'exited' && this.#isNew(record));
   }
@@ -61,8 +69,8 @@ export class Attacher {
   }
 
   /**
-   * Sends the container's log and then its live output. The live output is buffered until the log has been sent, because the two may
-   * overlap.
+   * Sends the container's log and then its live output. The live output is buffered until the log has been
+   * sent, because the two may overlap.
    */
   async #attachFromStart(record: ContainerRecord, io: StreamIo, rest: Skipping): Promise<void> {
     const { id } = record;

@@ -9,10 +9,11 @@ const ALL_POWERFUL_GROUPS = ['system:masters', 'kubeadm:cluster-admins'];
 export type AuthorizerOptions = Pick<KubeletContext, 'client' | 'clock' | 'nodeName'>;
 
 /**
- * Authorizes requests to the kubelet's port. The kubelet identifies the API server by its certificate, and asks the API server about
- * all other users.
+ * Authorizes requests to the kubelet's port. The kubelet identifies the API server by its certificate, and
+ * asks the API server about all other users.
  * Invariants
- *   ACCESS-1  no request is allowed without a verified certificate or a token that the API server has confirmed
+ *   ACCESS-1  no request is allowed without a verified certificate or a token that the API server has
+ *             confirmed
  */
 export class Authorizer {
   readonly #auth: DelegatedAuth;
@@ -50,7 +51,10 @@ const VERBS: Readonly<Record<string, string>> = {
   DELETE: 'delete',
 };
 
-/** Returns the `nodes` subresources that grant access to a path, as in upstream's kubelet. Permission for any one of them is enough. */
+/**
+ * Returns the `nodes` subresources that grant access to a path, as in upstream's kubelet. Permission for any
+ * one of them is enough.
+ */
 export function subresourcesOf(url: string): readonly string[] {
   const first = url.split(/[/?]/)[1];
   switch (first) {

@@ -7,7 +7,10 @@ import type { PodObject } from '../core/types.ts';
 
 const CONNECT_TIMEOUT_MS = 10_000;
 
-/** Connects to a port on the pod's `localhost`, for `kubectl port-forward`. Errors contain the message that kubectl prints. */
+/**
+ * Connects to a port on the pod's `localhost`, for `kubectl port-forward`. Errors contain the message that
+ * kubectl prints.
+ */
 export async function dialPod(runtime: Runtime, pod: PodObject, port: number): Promise<Duplex> {
   const { name, uid } = pod.metadata;
   try {
@@ -22,8 +25,8 @@ export async function dialPod(runtime: Runtime, pod: PodObject, port: number): P
 }
 
 /**
- * Connects to a pod's IP address, on behalf of an API server that has no route to it. `wanted` chooses among `podIps`, the addresses that
- * this kubelet knows for the pod. No other address is ever dialled.
+ * Connects to a pod's IP address, on behalf of an API server that has no route to it. `wanted` chooses among
+ * `podIps`, the addresses that this kubelet knows for the pod. No other address is ever dialled.
  */
 export async function dialPodIp(podIps: readonly string[], wanted: string, port: number): Promise<Duplex> {
   const host = podIps.includes(wanted) ? wanted : podIps[0];

@@ -4,7 +4,10 @@ import type { kubeletFlags } from '../flags.ts';
 
 const USUAL_PORT = 10_248;
 
-/** Serves `/healthz` without authentication, as kubeadm expects. As upstream, the kubelet keeps running if the port is in use. */
+/**
+ * Serves `/healthz` without authentication, as kubeadm expects. As upstream, the kubelet keeps running if the
+ * port is in use.
+ */
 export async function serveHealthPort(
   { flags, log, onStop }: ComponentContext<typeof kubeletFlags>,
   isHollow: boolean,

@@ -91,7 +91,10 @@ export async function isInJournal(services: readonly string[]): Promise<boolean>
   return services.every((service) => units.includes(service) || units.includes(`${service}.service`));
 }
 
-/** Writes the matching entries to `out`. As upstream, journalctl's own errors, such as an invalid pattern, are part of the output. */
+/**
+ * Writes the matching entries to `out`. As upstream, journalctl's own errors, such as an invalid pattern, are
+ * part of the output.
+ */
 export async function sendJournal(query: LogQuery, out: Writable): Promise<void> {
   const child = spawn('journalctl', journalArguments(query), {
     stdio: ['ignore', 'pipe', 'pipe'],

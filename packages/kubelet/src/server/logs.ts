@@ -56,7 +56,10 @@ const WAITING_TEXTS: Readonly<Record<string, string>> = {
   ImagePullBackOff: 'trying and failing to pull image',
 };
 
-/** Returns the container instance whose log is requested. Throws an error with the message that kubectl prints. */
+/**
+ * Returns the container instance whose log is requested. Throws an error with the message that kubectl
+ * prints.
+ */
 export async function runForLog(
   runtime: Runtime,
   pod: PodObject,
@@ -71,12 +74,13 @@ export async function runForLog(
   const runs = runsOf(containers, name).filter(
     (run) => run.startedAtMs !== undefined || run.state === 'exited',
   );
-  // For `--previous`, use the container instance that `lastState` names, even while the container is waiting to restart.
+  // For `--previous`, use the container instance that `lastState` names, even while the container is waiting
+  // to restart.
   const status = containerStatusesOf(pod.status).find((each) => each.name === name);
   const lastId = status?.lastState?.terminated?.containerID;
   const [newest, older] = runs;
-  // If the container has terminated and will not be restarted, its newest instance counts as the current one, so `--previous` must not
-  // select it.
+  // If the container has terminated and will not be restarted, its newest instance counts as the current one,
+  // so `--previous` must not select it.
   const isCurrent = status?.state?.terminated?.containerID === `${runtime.scheme}://${newest?.id}`;
   const before =
     runs.find(({ id }) => lastId === `${runtime.scheme}://${id}`) ??
@@ -94,8 +98,8 @@ export async function runForLog(
 }
 
 /**
- * Returns the newest container instance if it has exited. While a container is waiting to restart, that instance counts as the previous
- * one.
+ * Returns the newest container instance if it has exited. While a container is waiting to restart, that
+ * instance counts as the previous one.
  */
 function previousOf(newest: ContainerRecord | undefined): ContainerRecord | undefined {
   return newest?.state === 'exited' ? newest : undefined;

@@ -1,4 +1,6 @@
-/** Serves `/logs/…`: the files below /var/log, as in upstream's kubelet, and a service's log with `?query=`. */
+/**
+ * Serves `/logs/…`: the files below /var/log, as in upstream's kubelet, and a service's log with `?query=`.
+ */
 import { createReadStream } from 'node:fs';
 import { readdir, readFile, realpath, stat } from 'node:fs/promises';
 import type { ServerResponse } from 'node:http';
@@ -51,7 +53,9 @@ export async function serveNodeLogs(
   );
 }
 
-/** Resolves a request path to a real path in `folder`, unless it does not exist or a symlink leads outside. */
+/**
+ * Resolves a request path to a real path in `folder`, unless it does not exist or a symlink leads outside.
+ */
 async function within(folder: string, path: string): Promise<string | undefined> {
   const ifNoFile = expecting('ENOENT', 'ENOTDIR', 'ELOOP', 'ENAMETOOLONG', 'ERR_INVALID_ARG_VALUE');
   const real = await realpath(join(folder, path)).catch(ifNoFile);
@@ -72,8 +76,8 @@ async function serveServices(
 }
 
 /**
- * Reads `<service>.log`, `<service>/<service>.log` or `<service>`. As upstream, a problem is reported in the text, because kubectl does not
- * show the body of an error response.
+ * Reads `<service>.log`, `<service>/<service>.log` or `<service>`. As upstream, a problem is reported in the
+ * text, because kubectl does not show the body of an error response.
  */
 async function fileLog(
   { folder, hasJournal }: NodeLogPlaces,

@@ -26,8 +26,8 @@ function run(attempt: number, state: 'running' | 'exited'): ContainerRecord {
 }
 
 /**
- * Returns the container that `logs --previous` selects. The parameter `told` is the container ID in the status's `lastState`, and `ended`
- * is the container ID in its `state`.
+ * Returns the container that `logs --previous` selects. The parameter `told` is the container ID in the
+ * status's `lastState`, and `ended` is the container ID in its `state`.
  */
 async function previousRun(
   runs: readonly ContainerRecord[],

@@ -15,7 +15,10 @@ import { startServer } from './server.ts';
 
 const JOURNAL_SOCKET = '/run/systemd/journal/socket';
 
-/** Starts the kubelet's HTTPS server. If no serving certificate is configured, the server starts once the cluster has issued one. */
+/**
+ * Starts the kubelet's HTTPS server. If no serving certificate is configured, the server starts once the
+ * cluster has issued one.
+ */
 export async function servePort(
   context: Required<ComponentContext<typeof kubeletFlags>> & KubeletOptions,
   { pods, volumes }: Kubelet,
@@ -60,7 +63,8 @@ export async function servePort(
     log.info('kubelet started', { node: nodeName, address: flags.address, port: flags.port });
   };
   if (flags['tls-cert-file'] !== undefined) return serve();
-  // This is not awaited, because the cluster only issues the certificate after the kubelet has registered its node.
+  // This is not awaited, because the cluster only issues the certificate after the kubelet has registered its
+  // node.
   servingCertificate({ ...context, nodeName, path: issued })
     .then(serve)
     .catch((err: unknown) => fatal("failed to serve the kubelet's port", err));

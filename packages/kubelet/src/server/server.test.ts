@@ -47,7 +47,8 @@ class EchoRuntime extends HollowRuntime {
     const [, command, , io] = args as [string, string[], boolean, StreamIo];
     io.stdout?.write(`${command.join(' ')}: `);
     for await (const chunk of io.stdin ?? []) io.stdout?.write(chunk);
-    return Number(command[1]) as never; // the exit code; cast because a hollow runtime's exec is declared to never return
+    // the exit code; cast because a hollow runtime's exec is declared to never return
+    return Number(command[1]) as never;
   }
 }
 

@@ -47,7 +47,10 @@ interface Endpoints extends KubeletServerOptions {
   readonly attacher: Attacher;
 }
 
-/** Starts the kubelet's HTTPS server, which serves logs, exec, attach, pods and stats. Every request goes through authorization. */
+/**
+ * Starts the kubelet's HTTPS server, which serves logs, exec, attach, pods and stats. Every request goes
+ * through authorization.
+ */
 export async function startServer(options: KubeletServerOptions): Promise<Server> {
   const first = certificates(options);
   const server = createServer({
@@ -82,8 +85,8 @@ function certificates({ certFile, keyFile, flags }: KubeletServerOptions) {
 }
 
 /**
- * Picks up new certificates without a restart, by rereading the files on each new connection. Reading them costs less than the TLS
- * handshake does, and avoids using inotify.
+ * Picks up new certificates without a restart, by rereading the files on each new connection. Reading them
+ * costs less than the TLS handshake does, and avoids using inotify.
  */
 function reloadOnChange(server: Server, options: KubeletServerOptions, first: object): void {
   let last = first;
@@ -164,8 +167,9 @@ async function upgrade(
     const [what, namespace, podName, container = ''] = pathOf(url);
     if (what === 'portForward') {
       const pod = podOf(options, namespace, podName);
-      // `podIP` is kubelab's own parameter. A simulated pod's address is not reachable, so its runtime rejects the connection instead.
-      // The built-in ingress controller listens on the pod's address, but not on its `localhost`.
+      // `podIP` is kubelab's own parameter. A simulated pod's address is not reachable, so its runtime
+      // rejects the connection instead. The built-in ingress controller listens on the pod's address, but not
+      // on its `localhost`.
       const fallback = builtInContainer(pod) === 'controller' ? '' : null;
       const ip = options.runtime.isHollow ? null : (url.searchParams.get('podIP') ?? fallback);
       const dial = (port: number) =>
@@ -205,7 +209,10 @@ function pathOf(url: URL): string[] {
   return url.pathname.split('/').slice(1).map(decodeURIComponent);
 }
 
-/** Looks up the pod for a `{namespace}/{pod}` path. Upstream also accepts a UID after the name, but clients do not send one. */
+/**
+ * Looks up the pod for a `{namespace}/{pod}` path. Upstream also accepts a UID after the name, but clients do
+ * not send one.
+ */
 function podOf(options: KubeletServerOptions, namespace = '', name = ''): PodObject {
   const pod = options.find(namespace, name);
   if (pod === undefined) throw new HttpError(404, `pod "${name}" not found`);

@@ -1,4 +1,6 @@
-/** Lists the sockets on which a pod listens. They come from the kernel's tables, so nothing runs in the pod. */
+/**
+ * Lists the sockets on which a pod listens. They come from the kernel's tables, so nothing runs in the pod.
+ */
 import { readFile } from 'node:fs/promises';
 import { endianness } from 'node:os';
 import { expecting } from '@kubelab/component-base/errors';

@@ -66,8 +66,8 @@ export async function startOwnEngine(): Promise<OwnEngine> {
 }
 
 /**
- * A shell wrapper that runs a command and kills it when the wrapper's standard input closes. This ensures that Docker cannot outlive the
- * test.
+ * A shell wrapper that runs a command and kills it when the wrapper's standard input closes. This ensures
+ * that Docker cannot outlive the test.
  */
 const KEEPER = '"$@" & child=$!; cat > /dev/null; kill -KILL $child; wait $child';
 
@@ -112,7 +112,10 @@ function spawnEngine(name: string, folder: string): { stop(): Promise<void> } {
   };
 }
 
-/** Removes leftovers from aborted test runs: namespaces and folders named after a process that no longer exists. */
+/**
+ * Removes leftovers from aborted test runs: namespaces and folders named after a process that no longer
+ * exists.
+ */
 function removeLeftOvers(): void {
   const isLeft = (name: string) => {
     const pid = /^kltest-(\d+)-/.exec(name)?.[1];

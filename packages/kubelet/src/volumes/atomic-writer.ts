@@ -31,11 +31,11 @@ export type Payload = ReadonlyMap<string, ProjectedFile>;
 const DATA = '..data';
 
 /**
- * Writes a payload atomically, so that readers see either all old or all new files. The files are in a separate folder, to which the
- * symlink `..data` points. A single rename replaces that symlink. The names in the volume are symlinks through `..data`. Upstream:
- * `volume/util/atomic_writer.go`.
- * The file system calls are synchronous: there are two dozen for each pod, and running one in a worker thread costs several times as
- * much as the call itself.
+ * Writes a payload atomically, so that readers see either all old or all new files. The files are in a
+ * separate folder, to which the symlink `..data` points. A single rename replaces that symlink. The names in
+ * the volume are symlinks through `..data`. Upstream: `volume/util/atomic_writer.go`.
+ * The file system calls are synchronous: there are two dozen for each pod, and running one in a worker thread
+ * costs several times as much as the call itself.
  * Invariants
  *   VOL-1  no path in a payload points outside the volume
  */
@@ -68,7 +68,8 @@ export function hasPayload(folder: string): boolean {
 
 function checkPath(path: string): void {
   const isInside = path !== '' && normalize(path) === path && !path.startsWith('/') && !path.startsWith('..');
-  if (!isInside || path.split('/').includes('..')) throw new Error(`invalid path "${path}" in a volume`); // VOL-1
+  // VOL-1
+  if (!isInside || path.split('/').includes('..')) throw new Error(`invalid path "${path}" in a volume`);
 }
 
 function currentFolder(folder: string): string | undefined {
@@ -101,7 +102,10 @@ function writePayload(folder: string, payload: Payload, groupId: number | undefi
   }
 }
 
-/** Creates a symlink for the first segment of each path in the payload, and removes the symlinks that are no longer needed. */
+/**
+ * Creates a symlink for the first segment of each path in the payload, and removes the symlinks that are no
+ * longer needed.
+ */
 function linkNames(folder: string, payload: Payload): void {
   const wanted = new Map([...payload].map(([path, { userId }]) => [path.split('/')[0] ?? path, userId]));
   const entries = readdirSync(folder, { withFileTypes: true });

@@ -8,7 +8,10 @@ import { runCommand } from '../machine/commands.ts';
 import { detachLoop, loopDevice, loopOf } from './loop-devices.ts';
 import { VolumeError } from './volume-error.ts';
 
-/** Raw block volumes. A host device is passed to the container directly, and a file is attached to a loop device first. */
+/**
+ * Raw block volumes. A host device is passed to the container directly, and a file is attached to a loop
+ * device first.
+ */
 export class BlockDevices {
   /** The kubelet's `--root-dir`. The devices of a pod are recorded below `pods/<uid>/volumeDevices`. */
   readonly #rootDir: string;
@@ -19,7 +22,9 @@ export class BlockDevices {
     this.#rootDir = rootDir;
   }
 
-  /** Returns the block device for a path: the path itself if it is a device, or a loop device if it is a file. */
+  /**
+   * Returns the block device for a path: the path itself if it is a device, or a loop device if it is a file.
+   */
   async open(uid: string, volume: string, path: string): Promise<string> {
     const file = await realpath(path);
     const info = await stat(file);

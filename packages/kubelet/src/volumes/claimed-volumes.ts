@@ -34,7 +34,9 @@ export interface ClaimedVolumesOptions extends Pick<KubeletContext, 'client' | '
   readonly csi?: () => DriverVolumes | undefined;
   /** Absent if containers get no block devices, as on a hollow node. */
   readonly devices?: BlockDevices | undefined;
-  /** A hollow node has no file system of its own. It uses the folder that this returns instead of a host path. */
+  /**
+   * A hollow node has no file system of its own. It uses the folder that this returns instead of a host path.
+   */
   readonly replaceHostPath?: ((uid: string, volume: string) => Promise<string>) | undefined;
 }
 
@@ -46,7 +48,10 @@ interface ClaimUse {
 
 const GROUP_ANNOTATION = 'pv.beta.kubernetes.io/gid';
 
-/** Sets up a volume that a pod uses through a PersistentVolumeClaim. Returns its path on the node: a folder, or a device. */
+/**
+ * Sets up a volume that a pod uses through a PersistentVolumeClaim. Returns its path on the node: a folder,
+ * or a device.
+ */
 export async function setUpClaimedVolume(
   options: ClaimedVolumesOptions,
   pod: PodObject,
@@ -151,8 +156,8 @@ async function setUpSource(
 }
 
 /**
- * Returns the path on the node of a local or hostPath volume. A missing hostPath may be created, but a local volume's path must already
- * exist.
+ * Returns the path on the node of a local or hostPath volume. A missing hostPath may be created, but a local
+ * volume's path must already exist.
  */
 function pathOf({ metadata, spec }: PersistentVolume, guard: HostPathGuard): Promise<string> {
   const { local, hostPath, volumeMode } = spec;
@@ -165,7 +170,10 @@ function pathOf({ metadata, spec }: PersistentVolume, guard: HostPathGuard): Pro
   return setUpHostPath({ path: local.path, type: 'Directory' }, guard);
 }
 
-/** Throws unless containers reference a block volume only in `volumeDevices`, and a file system volume only in `volumeMounts`. */
+/**
+ * Throws unless containers reference a block volume only in `volumeDevices`, and a file system volume only in
+ * `volumeMounts`.
+ */
 function checkUse(pod: PodObject, volume: string, isBlock: boolean): void {
   const containers = podContainers(pod).map(({ spec }) => spec);
   const isNamed = (list: readonly { readonly name: string }[] | undefined) =>

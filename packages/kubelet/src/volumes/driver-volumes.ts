@@ -6,8 +6,9 @@ import type { UsageFigures } from './volume-usage.ts';
 /** Manages the volumes that CSI drivers provide. It is implemented in `optional/csi`. */
 export interface DriverVolumes {
   /**
-   * Sets up a CSI volume and returns its path. The volume is either inline, or belongs to the claim that is passed as `bound`. Returns
-   * undefined if it is not a CSI volume. `wasMounted` is true if a container of the pod has already had it.
+   * Sets up a CSI volume and returns its path. The volume is either inline, or belongs to the claim that is
+   * passed as `bound`. Returns undefined if it is not a CSI volume. `wasMounted` is true if a container of
+   * the pod has already had it.
    */
   setUp(
     pod: PodObject,

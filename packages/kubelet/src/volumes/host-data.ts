@@ -1,6 +1,6 @@
 /**
- * Records which `hostPath` and `local` volumes hold data, so that saves and backups find it after its pod is gone.
- * If the node's root file system is temporary, it also moves that data into the kubelet's folder.
+ * Records which `hostPath` and `local` volumes hold data, so that saves and backups find it after its pod is
+ * gone. If the node's root file system is temporary, it also moves that data into the kubelet's folder.
  */
 import { createHash } from 'node:crypto';
 import { lstat, mkdir, opendir, readdir, readFile, stat, writeFile } from 'node:fs/promises';
@@ -57,7 +57,9 @@ export class HostData {
     this.#imageTree = imageTree;
   }
 
-  /** Notes that a pod uses a volume that outlives it. `path` is the volume's real path, if a user chose it. */
+  /**
+   * Notes that a pod uses a volume that outlives it. `path` is the volume's real path, if a user chose it.
+   */
   async use(pod: PodObject, volume: string, path: string | undefined): Promise<void> {
     const isWritable = () => canWriteTo(pod.spec, volume);
     // The control plane's folders are the node's own state, wherever its manifests put them.

@@ -34,7 +34,8 @@ test('HOSTPATH-1 a hostPath volume cannot expose a protected path through "..", 
   assert.deepEqual(await guard.hiddenBelow(folder), [own]);
   assert.ok((await guard.hiddenBelow('/')).includes(own));
   assert.deepEqual(await guard.hiddenBelow(join(folder, 'free')), []);
-  assert.equal(await guard.resolve(join(folder, 'owner')), join(folder, 'owner')); // a name that only shares the prefix
+  // a name that only shares the prefix
+  assert.equal(await guard.resolve(join(folder, 'owner')), join(folder, 'owner'));
 });
 
 test("HOSTPATH-1 a node's private runtime can be mounted, but the folder of the host's podman cannot", async () => {

@@ -21,14 +21,17 @@ const PODMAN_FOLDER = '/var/lib/containers';
 /**
  * Protects paths that no pod may access: those of the host's container engine, and kubelab's own folders.
  * Invariants
- *   HOSTPATH-1  only the real path is mounted, and never one inside a protected path; protected paths below it are hidden
+ *   HOSTPATH-1  only the real path is mounted, and never one inside a protected path; protected paths below
+ *               it are hidden
  */
 export interface HostPathGuard {
   /** Returns the real path to mount. Throws if the path is protected. */
   resolve(path: string): Promise<string>;
   /** Returns the protected paths below `path`. Each is hidden with an empty mount. */
   hiddenBelow(path: string): Promise<readonly string[]>;
-  /** Whether pods get an empty folder in place of this one. Many log collectors mount Docker's container logs. */
+  /**
+   * Whether pods get an empty folder in place of this one. Many log collectors mount Docker's container logs.
+   */
   isReplaced(path: string): boolean;
   /** Whether the node's own runtime may mount things in this folder. */
   reachesRuntime(path: string): boolean;

@@ -8,7 +8,9 @@ import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
 import { VolumeError } from './volume-error.ts';
 
-/** Unpacks the files of an image into a folder once. The folder gets its final name only when it is complete. */
+/**
+ * Unpacks the files of an image into a folder once. The folder gets its final name only when it is complete.
+ */
 export async function unpackImage(folder: string, open: () => Promise<Readable>): Promise<void> {
   if (pathExists(folder)) return;
   const partial = `${folder}.partial`;

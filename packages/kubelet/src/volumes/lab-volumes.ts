@@ -11,8 +11,8 @@ import { setFolderMode } from './ownership.ts';
 import { VolumeError } from './volume-error.ts';
 
 /**
- * The drivers of the lab's built-in storage classes. `standard` uses a folder on one node, and `shared` uses a folder that all nodes can
- * access.
+ * The drivers of the lab's built-in storage classes. `standard` uses a folder on one node, and `shared` uses
+ * a folder that all nodes can access.
  */
 const NODE_DRIVER = 'node.storage.kubelab.dev';
 const SHARED_DRIVER = 'shared.storage.kubelab.dev';
@@ -42,8 +42,8 @@ interface VolumeUse {
 }
 
 /**
- * Deletes the volume folders listed in the Node's `REMOVE_FOLDERS` annotation, and then updates the annotation to list only the remaining
- * entries.
+ * Deletes the volume folders listed in the Node's `REMOVE_FOLDERS` annotation, and then updates the
+ * annotation to list only the remaining entries.
  */
 export async function cleanFolders(
   client: KubeClient,
@@ -55,16 +55,16 @@ export async function cleanFolders(
   const left = await volumes.remove(asked);
   if (left === asked) return;
   const { name, uid, resourceVersion } = node.metadata;
-  // The resourceVersion makes the patch fail if the Node has changed. The next pass then handles any entries that were added to the
-  // annotation in the meantime.
+  // The resourceVersion makes the patch fail if the Node has changed. The next pass then handles any entries
+  // that were added to the annotation in the meantime.
   const annotations = { [REMOVE_FOLDERS]: left === '' ? null : left };
   const patch = { metadata: { uid, resourceVersion, annotations } };
   await client.patch(Node, { name }, patch, { type: 'merge' });
 }
 
 /**
- * The folders that back volumes of the lab's own storage classes. They are created when a pod mounts them for the first time, and outlive
- * the pod, the kubelet and the node.
+ * The folders that back volumes of the lab's own storage classes. They are created when a pod mounts them for
+ * the first time, and outlive the pod, the kubelet and the node.
  * Invariants
  *   LABVOL-1  a volume handle never resolves to a path outside its driver's folder
  *   LABVOL-2  nothing in `hostDir` is ever deleted, because `reset` and `remove` delete claims too
@@ -76,7 +76,10 @@ export class LabVolumes {
     this.#options = options;
   }
 
-  /** Creates a lab volume if necessary and returns its path. Returns undefined if the volume belongs to another driver. */
+  /**
+   * Creates a lab volume if necessary and returns its path. Returns undefined if the volume belongs to
+   * another driver.
+   */
   async setUp(
     { driver, volumeHandle }: { readonly driver: string; readonly volumeHandle: string },
     { groupId, deviceBytes, claim }: VolumeUse = {},
@@ -104,7 +107,10 @@ export class LabVolumes {
     return folder;
   }
 
-  /** Returns the volume's folder in `hostDir`, if that is mounted. As in kind, it is named after the first claim. */
+  /**
+   * Returns the volume's folder in `hostDir`, if that is mounted. As in kind, it is named after the first
+   * claim.
+   */
   async #onHost(handle: string, claim: VolumeUse['claim']): Promise<string | undefined> {
     const { hostDir } = this.#options;
     if (hostDir === undefined || claim === undefined) return undefined;
@@ -121,8 +127,8 @@ export class LabVolumes {
   }
 
   /**
-   * Removes the folders that the annotation lists. Returns the remaining entries, separated by commas: those that are invalid or that this
-   * node cannot handle.
+   * Removes the folders that the annotation lists. Returns the remaining entries, separated by commas: those
+   * that are invalid or that this node cannot handle.
    */
   async remove(annotation: string): Promise<string> {
     const { nodeDir, sharedDir } = this.#options;

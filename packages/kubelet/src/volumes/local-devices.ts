@@ -79,7 +79,10 @@ const QUIET: Readonly<Record<string, readonly string[]>> = {
   ext4: ['-F', '-m0'],
 };
 
-/** Returns the type of the file system or partition table on a device, or an empty string if the device is blank. */
+/**
+ * Returns the type of the file system or partition table on a device, or an empty string if the device is
+ * blank.
+ */
 async function contentOf(device: string): Promise<string> {
   // Exit code 2 means that nothing was found, in which case there is no output.
   const script = 'blkid -p -s TYPE -s PTTYPE -o export "$1" || [ $? = 2 ]';

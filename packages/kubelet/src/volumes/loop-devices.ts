@@ -42,7 +42,10 @@ export async function loopOf(file: string): Promise<string | undefined> {
   return deviceIn(listed);
 }
 
-/** Returns the first device in losetup's output, and creates its file. losetup appends a remark if that is missing. */
+/**
+ * Returns the first device in losetup's output, and creates its file. losetup appends a remark if that is
+ * missing.
+ */
 async function deviceIn(output: string): Promise<string | undefined> {
   const device = /\S+/.exec(output)?.[0];
   if (device !== undefined) await makeNode(device);
@@ -59,14 +62,20 @@ export async function detachLoop(file: string): Promise<void> {
   if (device !== undefined) await runCommand('losetup', ['--detach', device]);
 }
 
-/** Creates the device file if it is missing. A container's /dev only has the devices that existed when the container started. */
+/**
+ * Creates the device file if it is missing. A container's /dev only has the devices that existed when the
+ * container started.
+ */
 async function makeNode(device: string): Promise<void> {
   const number = /\d+$/.exec(device)?.[0];
   if (!existsSync(device) && number !== undefined)
     await runCommand('mknod', ['-m', '0660', device, 'b', String(LOOP_MAJOR), number]);
 }
 
-/** Detaches the loop devices of all files whose path `isOurs` accepts. The path of a deleted file ends in ` (deleted)`. */
+/**
+ * Detaches the loop devices of all files whose path `isOurs` accepts. The path of a deleted file ends in
+ * ` (deleted)`.
+ */
 export async function detachLoops(isOurs: (file: string) => boolean): Promise<void> {
   for (const name of (await readdir(DEVICES).catch(ifMissing)) ?? []) {
     const file = await readFile(`${DEVICES}/${name}/loop/backing_file`, 'utf8').catch(

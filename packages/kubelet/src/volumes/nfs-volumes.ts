@@ -7,7 +7,10 @@ import { VolumeError } from './volume-error.ts';
 
 type MountShare = (folder: string, share: NFSVolumeSource, options: readonly string[]) => Promise<void>;
 
-/** Mounts NFS shares for each pod. If `mount` is undefined, as on a hollow node, the volumes are empty folders. */
+/**
+ * Mounts NFS shares for each pod. If `mount` is undefined, as on a hollow node, the volumes are empty
+ * folders.
+ */
 export class NfsVolumes {
   readonly #mounts: PodMounts;
 

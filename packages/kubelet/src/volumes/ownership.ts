@@ -9,8 +9,9 @@ const EXECUTE = 0o110;
 const SET_GROUP_ID = 0o2000;
 
 /**
- * Returns the user and group that own the pod's volume files. The user is `runAsUser` if all containers agree on it, and the group is
- * `fsGroup`. Both are undefined if the kubelet is not root, as may be the case on a hollow node.
+ * Returns the user and group that own the pod's volume files. The user is `runAsUser` if all containers agree
+ * on it, and the group is `fsGroup`. Both are undefined if the kubelet is not root, as may be the case on a
+ * hollow node.
  */
 export function ownersOf(pod: PodObject): {
   readonly userId?: number | undefined;
@@ -54,7 +55,10 @@ async function isOwned(folder: string, groupId: number): Promise<boolean> {
   return gid === groupId && (mode & wanted) === wanted;
 }
 
-/** Changes the group recursively. The volume's root is changed last, so that an interrupted change is repeated at the next start. */
+/**
+ * Changes the group recursively. The volume's root is changed last, so that an interrupted change is repeated
+ * at the next start.
+ */
 async function takeOne(path: string, groupId: number, onRefusal: (error: unknown) => void): Promise<void> {
   const info = await lstat(path);
   if (info.isDirectory()) {

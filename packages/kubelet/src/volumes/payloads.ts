@@ -19,7 +19,10 @@ const MODE_DEFAULT = 0o644;
 type Files = Map<string, ProjectedFile>;
 type Projection = NonNullable<NonNullable<VolumeSpec['projected']>['sources']>[number];
 
-/** Returns the files of a configMap, secret, downwardAPI or projected volume, or undefined for other volume types. */
+/**
+ * Returns the files of a configMap, secret, downwardAPI or projected volume, or undefined for other volume
+ * types.
+ */
 export async function volumePayload(
   pod: PodObject,
   volume: VolumeSpec,
@@ -91,8 +94,8 @@ function decoded(data: Readonly<Record<string, string>> | undefined, encoding: B
 }
 
 /**
- * Builds a credential file. If the pod's user or fsGroup is known, the mode is 0600, so that other users cannot read it. With an fsGroup,
- * `atomic-writer.ts` later adds group read access.
+ * Builds a credential file. If the pod's user or fsGroup is known, the mode is 0600, so that other users
+ * cannot read it. With an fsGroup, `atomic-writer.ts` later adds group read access.
  */
 function credentialFile(pod: PodObject, text: string, defaultMode: number): ProjectedFile {
   const { userId, groupId } = ownersOf(pod);

@@ -5,7 +5,10 @@ import { VolumeError } from './volume-error.ts';
 
 const BYTES_MAX = 1024 * 1024;
 
-/** Reads a text file that a container has written. VOL-3: only a regular file in the volume is read, whatever the container put there. */
+/**
+ * Reads a text file that a container has written. VOL-3: only a regular file in the volume is read, whatever
+ * the container put there.
+ */
 export function readInVolume(volume: string, path: string): string {
   const root = realpathSync(volume);
   const inVolume = (real: string) => {

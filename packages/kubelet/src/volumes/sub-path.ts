@@ -15,7 +15,8 @@ export async function subPathIn(volume: string, subPath: string): Promise<string
   }
   const path = join(volume, subPath);
   const root = await realpath(volume);
-  // Resolve symlinks in the longest existing prefix of the path first, so that no folder is created outside the volume.
+  // Resolve symlinks in the longest existing prefix of the path first, so that no folder is created outside
+  // the volume.
   let existing = path;
   let real = await realpath(existing).catch(ifMissing);
   while (real === undefined) {
@@ -39,7 +40,9 @@ export async function subPathIn(volume: string, subPath: string): Promise<string
   return path;
 }
 
-/** Creates the mount points of the mounts inside `outer`, which the runtime cannot do in a read-only volume. */
+/**
+ * Creates the mount points of the mounts inside `outer`, which the runtime cannot do in a read-only volume.
+ */
 export function createMountPoints(outer: Mount, mounts: readonly Mount[]): void {
   const inner = mounts
     .map(({ containerPath }) => containerPath)

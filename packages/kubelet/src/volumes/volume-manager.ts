@@ -45,10 +45,14 @@ export interface VolumeManagerOptions extends Omit<ClaimedVolumesOptions, 'nfs' 
   /** Discards cached ConfigMaps and Secrets. */
   forgetObjects(): void;
   /**
-   * Whether the node has its own mount namespace. If not, the kubelet mounts nothing, so secret, tmpfs and NFS volumes are plain folders.
+   * Whether the node has its own mount namespace. If not, the kubelet mounts nothing, so secret, tmpfs and
+   * NFS volumes are plain folders.
    */
   readonly hasOwnMounts?: boolean;
-  /** If true, volume data from the API, such as ConfigMaps, is checked but not written to disk, and containers get no mounts. */
+  /**
+   * If true, volume data from the API, such as ConfigMaps, is checked but not written to disk, and containers
+   * get no mounts.
+   */
   readonly skipsFiles?: boolean;
   /** Absent on a hollow node, whose pods write no data. */
   readonly hostData?: HostData | undefined;
@@ -59,13 +63,16 @@ export interface VolumeManagerOptions extends Omit<ClaimedVolumesOptions, 'nfs' 
   provideLogs?(pod: PodObject): Promise<void>;
   /** Opens the contents of an image volume as an archive stream. */
   openImage(pod: PodObject, volume: VolumeSpec): Promise<Readable>;
-  /** If the runtime can mount images itself, pulls the volume's image and returns the runtime's name for that image. */
+  /**
+   * If the runtime can mount images itself, pulls the volume's image and returns the runtime's name for that
+   * image.
+   */
   imageToMount?(pod: PodObject, volume: VolumeSpec): Promise<string | undefined>;
 }
 
 /**
- * Maps each of a pod's volumes to its path on the node. For an image that the runtime mounts, the value is `IMAGE_MARK` followed by the
- * image name.
+ * Maps each of a pod's volumes to its path on the node. For an image that the runtime mounts, the value is
+ * `IMAGE_MARK` followed by the image name.
  */
 export type VolumePaths = ReadonlyMap<string, string>;
 
@@ -266,7 +273,10 @@ export class VolumeManager {
     writeAtomically(folder, payload, groupId);
   }
 
-  /** Removes the folders of deleted volumes of the lab's built-in storage classes. An annotation on the Node lists these folders. */
+  /**
+   * Removes the folders of deleted volumes of the lab's built-in storage classes. An annotation on the Node
+   * lists these folders.
+   */
   async removeFolders(node: NodeObject): Promise<void> {
     const { client, labVolumes } = this.#options;
     if (labVolumes !== undefined) await cleanFolders(client, labVolumes, node);
@@ -288,7 +298,8 @@ export class VolumeManager {
     expandPath: (text: string) => string,
   ): Promise<Mount[]> {
     if (this.skipsFiles) return [];
-    // A refresh replaces the files that sub-paths resolve to, and the container should start with the new ones.
+    // A refresh replaces the files that sub-paths resolve to, and the container should start with the new
+    // ones.
     const { prepared, refreshing } = this.#pods.get(pod.metadata.uid) ?? {};
     if (refreshing !== undefined)
       await Promise.race([refreshing, this.#options.clock.sleep(REFRESH_WAIT_MS)]);
@@ -319,8 +330,8 @@ export class VolumeManager {
         containerPath,
         readOnly: mount.readOnly === true || isReadOnly === true || isAlwaysReadOnly(pod, mount.name),
         recursiveReadOnly: recursionOf(mount.recursiveReadOnly),
-        // With `rslave`, unmounts on the node propagate into the container. Otherwise the container would keep the
-        // runtime's own mounts busy.
+        // With `rslave`, unmounts on the node propagate into the container. Otherwise the container would
+        // keep the runtime's own mounts busy.
         propagation: hasRuntimeMounts && propagation === 'private' ? 'rslave' : propagation,
       });
       mounts.push(...covers);
@@ -446,7 +457,9 @@ export class VolumeManager {
     this.#pods.delete(uid);
   }
 
-  /** Unmounts and deletes the volumes of a pod that will not run again. Claims and hostPaths keep their data. */
+  /**
+   * Unmounts and deletes the volumes of a pod that will not run again. Claims and hostPaths keep their data.
+   */
   async release(uid: string): Promise<void> {
     const state = this.#stateOf(uid);
     state.isReleased = true;
@@ -506,7 +519,10 @@ function isAlwaysReadOnly(pod: PodObject, name: string): boolean {
   return emptyDir === undefined && hostPath === undefined && ephemeral === undefined;
 }
 
-/** Returns the size of a memory-backed volume: the smallest of `sizeLimit`, the pod's limit and the node's memory. */
+/**
+ * Returns the size of a memory-backed volume: the smallest of `sizeLimit`, the pod's limit and the node's
+ * memory.
+ */
 function memorySize(
   { pod, allocatable }: FieldContext,
   sizeLimit: string | number | undefined,

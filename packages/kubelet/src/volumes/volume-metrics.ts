@@ -26,7 +26,9 @@ const PLUGINS = Object.entries({
   secret: 'secret',
 });
 
-/** Returns upstream's name for the plugin of a pod's volume or a PersistentVolume. A claim's plugin is `n/a`. */
+/**
+ * Returns upstream's name for the plugin of a pod's volume or a PersistentVolume. A claim's plugin is `n/a`.
+ */
 export function pluginName(source: object): string {
   const found = PLUGINS.find(([field]) => Reflect.get(source, field) !== undefined);
   return found === undefined ? 'n/a' : `kubernetes.io/${found[1]}`;

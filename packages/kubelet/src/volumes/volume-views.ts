@@ -44,7 +44,9 @@ export class VolumeViews {
     return this.#local.setUp(uid, volume, (view) => bind(folder, view, options));
   }
 
-  /** Unmounts the lab's volumes. The volumes of real CSI drivers have a record, and are left to their drivers. */
+  /**
+   * Unmounts the lab's volumes. The volumes of real CSI drivers have a record, and are left to their drivers.
+   */
   async tearDown(uid: string): Promise<void> {
     const parent = join(this.#rootDir, 'pods', uid, 'volumes', CSI);
     const names = (await namesIn(parent)).filter((name) => !pathExists(join(parent, name, 'vol_data.json')));

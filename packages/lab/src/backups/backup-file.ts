@@ -21,12 +21,14 @@ import { migratePlan } from '../migrations/index.ts';
 import { type DataVersion, FOLDER_ARCHIVE, isDataVersion } from '../saves/copy-data.ts';
 
 /**
- * A backup is a gzipped tar file, so the gzip checksum detects corruption. It contains this header, the etcd snapshot, the volume
- * data, and the lab's folders, in that order.
+ * A backup is a gzipped tar file, so the gzip checksum detects corruption. It contains this header, the etcd
+ * snapshot, the volume data, and the lab's folders, in that order.
  */
 export interface BackupHeader {
   readonly format: 'kubelab-backup';
-  /** Version 1 only has the volumes of the built-in storage classes, in a layout that depends on the driver. */
+  /**
+   * Version 1 only has the volumes of the built-in storage classes, in a layout that depends on the driver.
+   */
   readonly version: DataVersion;
   readonly madeAt: string;
   readonly plan: LabPlan;
@@ -58,7 +60,9 @@ export async function removeLeftovers(file: string): Promise<void> {
     if (name.startsWith(basename(scratchPrefix(file)))) await removeTree(join(dirname(file), name));
 }
 
-/** Writes the backup atomically and durably, readable only by its owner. Fails if `restore` would reject it. */
+/**
+ * Writes the backup atomically and durably, readable only by its owner. Fails if `restore` would reject it.
+ */
 export async function writeBackup(
   path: string,
   { header, scratch, labFolder, folders }: Contents,
@@ -118,7 +122,8 @@ async function readFirstEntry(path: string): Promise<string | undefined> {
   const entries = extract();
   const source = createReadStream(path);
   let readError: Error | undefined;
-  // `source` also emits the errors of later pipeline stages. Only an error from a system call means that the file could not be read.
+  // `source` also emits the errors of later pipeline stages. Only an error from a system call means that the
+  // file could not be read.
   source.once('error', (error) => (readError = 'syscall' in error ? error : undefined));
   // The pipeline is aborted after the first entry, because the rest of the file is not needed.
   const feeding = pipeline(source, createGunzip(), entries).catch(harmless('the loop below sees the error'));
@@ -162,7 +167,10 @@ function isPlan(plan: unknown): plan is LabPlan {
   );
 }
 
-/** Unpacks a backup into an empty folder. Nothing is unpacked if the file is corrupt, too large, or has paths that escape the folder. */
+/**
+ * Unpacks a backup into an empty folder. Nothing is unpacked if the file is corrupt, too large, or has paths
+ * that escape the folder.
+ */
 export async function unpackBackup(path: string, folder: string): Promise<void> {
   await validateBackup(path, { file: path, bytesMax: await freeBytes(folder) });
   const exact = isGnuTar() ? EXACT.extract : [];
@@ -221,8 +229,8 @@ function rethrowReadError(path: string): (error: unknown) => void {
 }
 
 /**
- * Reports whether the host's tar is GNU tar. On macOS it is not, but the GNU options are not needed there, because volume data is archived
- * inside containers.
+ * Reports whether the host's tar is GNU tar. On macOS it is not, but the GNU options are not needed there,
+ * because volume data is archived inside containers.
  */
 function isGnuTar(): boolean {
   return spawnSync('tar', ['--version'], { encoding: 'utf8' }).stdout?.includes('GNU tar');
@@ -244,8 +252,8 @@ function runTar(words: readonly string[]) {
 }
 
 /**
- * Returns the folders that contain persistent volume data in version 1, relative to the lab's folder: one for each
- * node, and one for the volumes that all nodes share.
+ * Returns the folders that contain persistent volume data in version 1, relative to the lab's folder: one for
+ * each node, and one for the volumes that all nodes share.
  */
 export function volumeFolders(plan: LabPlan): string[] {
   return [

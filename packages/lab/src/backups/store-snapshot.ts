@@ -12,8 +12,8 @@ import { kubelabCommand } from '../self.ts';
 
 const SILENCE_MS = 30_000;
 /**
- * A restore increases the etcd revision by this much. Clients may have seen revisions newer than the snapshot, and the increase forces them
- * to list again.
+ * A restore increases the etcd revision by this much. Clients may have seen revisions newer than the
+ * snapshot, and the increase forces them to list again.
  */
 const REVISIONS_BEYOND = 1_000_000_000;
 

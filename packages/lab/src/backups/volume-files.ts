@@ -1,4 +1,7 @@
-/** Unpacks a backup's archives into Docker volumes. It uses containers, because the volumes may be inside a virtual machine. */
+/**
+ * Unpacks a backup's archives into Docker volumes. It uses containers, because the volumes may be inside a
+ * virtual machine.
+ */
 import { join } from 'node:path';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { describeLab } from '../core/description.ts';
@@ -36,7 +39,10 @@ export async function loadStoreData(lab: DriverLab, member: MemberPlan, folder: 
   await unpack(await placeOf(lab, dataVolumeName(lab.plan, member)), [], `${folder}.tar`);
 }
 
-/** Returns a Place whose commands run in a container that mounts the volume. Docker creates the volume if it is missing. */
+/**
+ * Returns a Place whose commands run in a container that mounts the volume. Docker creates the volume if it
+ * is missing.
+ */
 async function placeOf(lab: DriverLab, volume: string): Promise<Place> {
   const mount = volumeMount(volume, '/data', await labLabels(lab));
   const image = (await imageInUse(lab.plan)) ?? (await ensureImage(() => undefined, describeLab(lab.plan)));

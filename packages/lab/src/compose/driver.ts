@@ -11,8 +11,8 @@ import type { DriverLab } from '../drivers/driver.ts';
 import { changeEnvFile, withProfiles } from './env-file.ts';
 
 /**
- * The driver for labs that run under Docker Compose. It only operates on existing containers, and leaves creating containers,
- * networks and volumes to Compose.
+ * The driver for labs that run under Docker Compose. It only operates on existing containers, and leaves
+ * creating containers, networks and volumes to Compose.
  */
 export class ComposeDriver extends DockerDriver {
   override prepare(): Promise<void> {

@@ -43,8 +43,8 @@ const IMAGE = 'kubelab';
 const PROJECT = '/project';
 const ENGINE_SOCKET = `\${DOCKER_SOCKET:-/var/run/docker.sock}:/var/run/docker.sock`;
 /**
- * Users can override each of these capabilities with a `KUBELAB_CAP_<name>` variable, because Compose fails if the engine lacks a requested
- * capability. Only pods need them.
+ * Users can override each of these capabilities with a `KUBELAB_CAP_<name>` variable, because Compose fails
+ * if the engine lacks a requested capability. Only pods need them.
  */
 const OPTIONAL_CAPABILITIES = POD_CAPABILITIES.map((name) => `\${KUBELAB_CAP_${name}:-${name}}`);
 
@@ -108,7 +108,10 @@ export function composeOverlay(family: 'dual' | 'ipv6'): Readonly<Record<string,
   };
 }
 
-/** Lowers the MTU of the lab's network. It is a separate file, because Compose rejects an existing network whose options differ. */
+/**
+ * Lowers the MTU of the lab's network. It is a separate file, because Compose rejects an existing network
+ * whose options differ.
+ */
 export function composeMtuOverlay(): Readonly<Record<string, unknown>> {
   const mtu = `\${KUBELAB_MTU:-1280}`;
   return {
@@ -133,7 +136,8 @@ function initService() {
       context: '.',
       dockerfile: 'images/Dockerfile',
       args: {
-        // If no registry is reachable, `npm run images` builds a base image locally and writes its name to .env
+        // If no registry is reachable, `npm run images` builds a base image locally and writes its name to
+        // .env
         NODE_BASE: `\${NODE_BASE:-${PUBLIC_BASE}}`,
         ...fromShell([...PROXY_VARIABLES, 'NPM_CONFIG_REGISTRY', 'npm_config_registry']),
       },
@@ -145,13 +149,16 @@ function initService() {
   };
 }
 
-/** Compose cannot publish a port that is chosen later, so this service listens on the host's loopback itself. */
+/**
+ * Compose cannot publish a port that is chosen later, so this service listens on the host's loopback itself.
+ */
 function publisherService(): Service {
   return {
     image: IMAGE,
     pull_policy: 'never',
     network_mode: 'host',
-    // An engine that remaps users would otherwise reject the service before `init` can explain that it is unsupported.
+    // An engine that remaps users would otherwise reject the service before `init` can explain that it is
+    // unsupported.
     userns_mode: 'host',
     restart: 'unless-stopped',
     cap_drop: ['ALL'],
@@ -190,7 +197,8 @@ function toolService(...words: readonly string[]) {
 function kubectlService(plan: LabPlan): Service {
   const balancer = balancerOf(plan);
   const service = toolService('kubectl', `--server=https://${inside(balancer, 'rest')}`);
-  // Compose passes the host's HTTP proxy settings to containers, but requests to the lab must bypass the proxy.
+  // Compose passes the host's HTTP proxy settings to containers, but requests to the lab must bypass the
+  // proxy.
   return { ...service, environment: { ...service.environment, NO_PROXY: balancer.name } };
 }
 
@@ -207,18 +215,20 @@ function labToolService(tool: 'kubelab' | 'shell'): Service {
 }
 
 /**
- * Declares variables without values. Compose takes each value from the user's shell or `.env`, and omits the variable if neither sets it.
+ * Declares variables without values. Compose takes each value from the user's shell or `.env`, and omits the
+ * variable if neither sets it.
  */
 function fromShell(names: readonly string[]): Record<string, null> {
   return Object.fromEntries(names.map((name) => [name, null]));
 }
 
 /**
- * Returns a component's command, with the default host ports replaced by Compose variables. This way, the nodes and the host use the same
- * registry address even if the user overrides the registry's port.
+ * Returns a component's command, with the default host ports replaced by Compose variables. This way, the
+ * nodes and the host use the same registry address even if the user overrides the registry's port.
  */
 function commandOf(plan: LabPlan, member: MemberPlan): string[] {
-  // The load balancer leaves the extra nodes out, because it would keep asking the host's DNS server for their names.
+  // The load balancer leaves the extra nodes out, because it would keep asking the host's DNS server for
+  // their names.
   const members = plan.members.filter(({ name }) => member.kind !== 'lb' || !EXTRA_NODES.includes(name));
   return memberCommand({ ...plan, members }, member, CONTAINER_PATHS).map((word) =>
     word
@@ -236,13 +246,13 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
     image: IMAGE,
     // Never pull the image: the `init` service builds it, and it is not in any registry.
     pull_policy: 'never',
-    // This is the name that Compose would choose. Setting it makes Compose refuse `--scale`, which would run a
-    // second copy of the member on the same data.
+    // This is the name that Compose would choose. Setting it makes Compose refuse `--scale`, which would run
+    // a second copy of the member on the same data.
     container_name: `\${COMPOSE_PROJECT_NAME:-kubelab}-${member.name}-1`,
     ...(EXTRA_NODES.includes(member.name) && { profiles: [member.name] }),
     hostname: member.name,
-    // Nodes, API servers and the image cache look up outside names, which the option can break. Compose cannot
-    // check the engine's version.
+    // Nodes, API servers and the image cache look up outside names, which the option can break. Compose
+    // cannot check the engine's version.
     ...(['node', 'apiserver', 'images'].includes(member.kind) ? {} : { dns_opt: [DNS_OPTION] }),
     restart: 'unless-stopped',
     security_opt: [WITHOUT_SELINUX_LABEL],
@@ -303,8 +313,8 @@ function serviceOf(plan: LabPlan, member: MemberPlan): Service {
 }
 
 /**
- * Returns a service's `depends_on`. All services wait for `init`, which creates the certificates. API servers start after etcd, and
- * therefore stop before it.
+ * Returns a service's `depends_on`. All services wait for `init`, which creates the certificates. API servers
+ * start after etcd, and therefore stop before it.
  */
 function dependencies(plan: LabPlan, member: MemberPlan): Service {
   const stores = member.kind === 'apiserver' ? membersOf(plan, 'etcd') : [];

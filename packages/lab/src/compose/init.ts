@@ -40,8 +40,8 @@ const initFlags = {
 } as const;
 
 /**
- * The init service of `docker-compose.yml`. It creates or renews the certificates and kubeconfigs, and tells the nodes how the
- * machine's engine reaches registries.
+ * The init service of `docker-compose.yml`. It creates or renews the certificates and kubeconfigs, and tells
+ * the nodes how the machine's engine reaches registries.
  */
 export const composeInit: ComponentOptions<typeof initFlags> = {
   name: 'compose-init',

@@ -17,7 +17,10 @@ import { mountedProject } from './tool.ts';
 const IS_SERVICE = `label=${COMPOSE_LABELS.oneOff}=False`;
 const REUSE_MS = 500;
 
-/** This process reuses its last search, because a command opens its lab twice, and a search runs `docker` up to three times. */
+/**
+ * This process reuses its last search, because a command opens its lab twice, and a search runs `docker` up
+ * to three times.
+ */
 let found: { readonly path: string; readonly plan: LabPlan | undefined; readonly atMs: number } | undefined;
 
 /** The fields of `docker inspect` that are used here. */
@@ -36,8 +39,8 @@ export interface ServiceContainer {
 }
 
 /**
- * Opens the lab of the `docker-compose.yml` in the current folder or a parent folder. Returns undefined if there is no such lab or its
- * containers do not exist.
+ * Opens the lab of the `docker-compose.yml` in the current folder or a parent folder. Returns undefined if
+ * there is no such lab or its containers do not exist.
  */
 export async function composeLab(): Promise<OpenLab | undefined> {
   const mounted = mountedProject();
@@ -77,7 +80,10 @@ function findFolder(from: string): LabFolder | undefined {
   return dirname(from) === from ? undefined : findFolder(dirname(from));
 }
 
-/** Lists the containers of all Compose projects that were started from this folder, including through symlinks. */
+/**
+ * Lists the containers of all Compose projects that were started from this folder, including through
+ * symlinks.
+ */
 async function containersFrom(project: string): Promise<ServiceContainer[]> {
   const format = `{{.ID}} {{.Label "${COMPOSE_LABELS.folder}"}}`;
   const rows = await docker('ps', '--all', '--filter', IS_SERVICE, '--format', format);
@@ -116,9 +122,10 @@ export function portMappingsOf(containers: readonly ServiceContainer[]): PortMap
 }
 
 /**
- * Derives the lab's plan from the containers that Compose has created. Ports and overlays are read from the containers, because they depend
- * on variables and flags that were passed only to Compose. If there are several Compose projects, a running one is preferred, and then the
- * newest. The function has no side effects.
+ * Derives the lab's plan from the containers that Compose has created. Ports and overlays are read from the
+ * containers, because they depend on variables and flags that were passed only to Compose. If there are
+ * several Compose projects, a running one is preferred, and then the newest. The function has no side
+ * effects.
  */
 export function planOfContainers(all: readonly ServiceContainer[]): LabPlan | undefined {
   const projectOf = ({ Config }: ServiceContainer) => Config.Labels[COMPOSE_LABELS.project] ?? '';

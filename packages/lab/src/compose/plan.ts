@@ -5,8 +5,8 @@ import { planLab } from '../core/planning.ts';
 export { COMPOSE_LAB, EXTRA_NODES };
 
 /**
- * The default host ports of the Compose lab. They are constants, because a Compose file cannot search for free ports. An environment
- * variable can override the API port.
+ * The default host ports of the Compose lab. They are constants, because a Compose file cannot search for
+ * free ports. An environment variable can override the API port.
  */
 const API_PORT = 6443;
 export const API_PORT_VARIABLE = `\${KUBELAB_PORT:-${API_PORT}}`;
@@ -32,8 +32,8 @@ export const COMPOSE_PORTS: readonly { readonly port: number; readonly variable?
 ];
 
 /**
- * Returns the plan of the lab that `docker-compose.yml` describes: the default lab and these extra nodes, with
- * members that address each other by host name.
+ * Returns the plan of the lab that `docker-compose.yml` describes: the default lab and these extra nodes,
+ * with members that address each other by host name.
  */
 export function composePlan(
   apiPort = API_PORT,

@@ -3,7 +3,10 @@ import { readFile } from 'node:fs/promises';
 import { ifMissing } from '@kubelab/component-base/errors';
 import { ANY_ENGINE, PODMAN_REFUSED, USE_DOCKER, USE_ROOTFUL } from '../drivers/docker/core/engine.ts';
 
-/** The facts about the container engine that are visible from inside a container, without access to the engine's socket. */
+/**
+ * The facts about the container engine that are visible from inside a container, without access to the
+ * engine's socket.
+ */
 interface Inside {
   /** podman puts this file into every container. */
   readonly hasContainerEnv: boolean;
@@ -19,7 +22,10 @@ export function refusalInside({ hasContainerEnv, uidMap }: Inside): string | und
   return `Compose is not supported on an engine that is rootless or remaps users: use "./kubelab up" if it is rootless, or ${USE_ROOTFUL}`;
 }
 
-/** Returns why the engine of the current container cannot run nodes, or undefined if it can or the user has disabled the check. */
+/**
+ * Returns why the engine of the current container cannot run nodes, or undefined if it can or the user has
+ * disabled the check.
+ */
 export async function refusalOfEngine(env: NodeJS.ProcessEnv): Promise<string | undefined> {
   if (env[ANY_ENGINE] === '1') return undefined;
   return refusalInside({
@@ -34,7 +40,9 @@ export interface EngineKind {
   readonly SecurityOptions?: readonly string[] | null;
 }
 
-/** Returns a notice if the host network of the engine's containers is not that of the user's machine. Pure. */
+/**
+ * Returns a notice if the host network of the engine's containers is not that of the user's machine. Pure.
+ */
 export function nodePortNotice({ OperatingSystem = '', SecurityOptions }: EngineKind): string | undefined {
   const instead = 'To forward one, run "./kubelab open svc/NAME".';
   if (OperatingSystem.includes('Docker Desktop'))

@@ -18,7 +18,10 @@ export function hasAddon(
   return chosen ?? !hasKindObjects(lab);
 }
 
-/** Reports whether the user has turned off the ingress controller or its Gateway API, whose objects then have to be removed. */
+/**
+ * Reports whether the user has turned off the ingress controller or its Gateway API, whose objects then have
+ * to be removed.
+ */
 export function hasIngressOff({ addons }: { readonly addons?: AddonSwitches | undefined }): boolean {
   return addons?.ingress === false || addons?.['gateway-api'] === false;
 }

@@ -1,4 +1,7 @@
-/** Which settings of `kubelab up` work together. `kubelab kind`, the lessons and the manual read this table too. Pure. */
+/**
+ * Which settings of `kubelab up` work together. `kubelab kind`, the lessons and the manual read this table
+ * too. Pure.
+ */
 import type { SettingValues } from './up-settings.ts';
 
 /** A setting that is undefined has not been chosen yet, and conflicts with nothing. */

@@ -1,7 +1,8 @@
 /**
- * Pure functions for the host files that control plane flags refer to. The flags use the same paths as in a kubeadm cluster, and a
- * component in a container has the files mounted at those paths. A plain process cannot mount files, so its flags are changed to point to
- * symlinks in its data folder. `folder/component-files.ts` creates the symlinks.
+ * Pure functions for the host files that control plane flags refer to. The flags use the same paths as in a
+ * kubeadm cluster, and a component in a container has the files mounted at those paths. A plain process
+ * cannot mount files, so its flags are changed to point to symlinks in its data folder.
+ * `folder/component-files.ts` creates the symlinks.
  */
 import { posix } from 'node:path';
 import { describeMember } from './description.ts';
@@ -23,8 +24,8 @@ export interface ComponentFile {
   /** A mount that contains only this file. */
   readonly mount: NodeMount;
   /**
-   * The name of the symlink through which a process reaches the file. For the audit log, which gets rotated, the symlink points to the
-   * log's folder instead.
+   * The name of the symlink through which a process reaches the file. For the audit log, which gets rotated,
+   * the symlink points to the log's folder instead.
    */
   readonly link: string;
 }
@@ -46,7 +47,10 @@ export function componentFiles(
   );
 }
 
-/** Maps a path in kubeadm's certificate folder to the member's copy of that file. Returns undefined for other paths. */
+/**
+ * Maps a path in kubeadm's certificate folder to the member's copy of that file. Returns undefined for other
+ * paths.
+ */
 export function ownPkiFile(path: string, config: string): string | undefined {
   if (!path.startsWith(`${KUBEADM_PKI}/`)) return undefined;
   return `${config}/pki/${path.slice(KUBEADM_PKI.length + 1).replaceAll('/', '-')}`;
@@ -54,7 +58,9 @@ export function ownPkiFile(path: string, config: string): string | undefined {
 
 export const linksFolder = (data: string) => `${data}/files`;
 
-/** Returns the user's extra flags for a member, with file paths rewritten to where the member finds the files. */
+/**
+ * Returns the user's extra flags for a member, with file paths rewritten to where the member finds the files.
+ */
 export function extraArgsOf(
   plan: LabPlan,
   member: MemberPlan,

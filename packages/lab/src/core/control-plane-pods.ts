@@ -1,6 +1,7 @@
 /**
- * Runs the control plane as static pods on control-plane nodes, as kubeadm does: builds the manifests and assigns each member to a node.
- * Each member keeps its address from the plan, which is added to its node as an extra address. Pure.
+ * Runs the control plane as static pods on control-plane nodes, as kubeadm does: builds the manifests and
+ * assigns each member to a node. Each member keeps its address from the plan, which is added to its node as
+ * an extra address. Pure.
  */
 import { CONTROL_PLANE_ROLE } from '@kubelab/api/node-roles';
 import { quantityValue } from '@kubelab/api/quantity';
@@ -26,7 +27,10 @@ export function hostedBy(plan: Pick<LabPlan, 'members'>, node: string): MemberPl
   return plan.members.filter(({ host }) => host === node);
 }
 
-/** Returns the names of the control-plane nodes. The set is empty unless the control plane runs as static pods. */
+/**
+ * Returns the names of the control-plane nodes. The set is empty unless the control plane runs as static
+ * pods.
+ */
 export function controlPlaneNodes(plan: Pick<LabPlan, 'members'>): Set<string> {
   return new Set(plan.members.flatMap(({ host }) => (host === undefined ? [] : [host])));
 }
@@ -48,22 +52,28 @@ export function componentOf(kind: MemberKind): string {
 }
 
 /**
- * Returns the image name for a control plane pod. The image itself contains no files. The name is kubeadm's, because
- * administrators expect to read and edit it in the manifest. The tag has a suffix, so that other pods still get the real image.
+ * Returns the image name for a control plane pod. The image itself contains no files. The name is kubeadm's,
+ * because administrators expect to read and edit it in the manifest. The tag has a suffix, so that other pods
+ * still get the real image.
  */
 export function memberImage(kind: MemberKind): string {
   const tag = kind === 'etcd' ? '3.5.21-0' : KUBERNETES_VERSION.replace(/\+.*/, '');
   return `registry.k8s.io/${componentOf(kind)}:${tag}-kubelab`;
 }
 
-/** Returns the name of a member's static pod. The first member of each kind on a node gets the name that kubeadm uses. */
+/**
+ * Returns the name of a member's static pod. The first member of each kind on a node gets the name that
+ * kubeadm uses.
+ */
 export function manifestName(plan: Pick<LabPlan, 'members'>, member: MemberPlan): string {
   const component = componentOf(member.kind);
   const [first] = hostedBy(plan, member.host ?? '').filter(({ kind }) => kind === member.kind);
   return first === undefined || first.name === member.name ? component : `${component}-${member.index}`;
 }
 
-/** Returns every file name that the manifests of these members can have, even if the lab is not migrated yet. */
+/**
+ * Returns every file name that the manifests of these members can have, even if the lab is not migrated yet.
+ */
 export function possibleManifests(members: readonly string[]): string[] {
   return members.flatMap((name) => {
     const [, kind = '', suffix = ''] = /^(.*)(-\d+)$/.exec(name) ?? [];
@@ -77,8 +87,9 @@ export function manifestFile(plan: Pick<LabPlan, 'members'>, member: MemberPlan)
 }
 
 /**
- * Returns a fixed pod CIDR for a control-plane node. The node's container engine starts before an API server could assign one. The range is
- * taken from the end of the cluster CIDR, because other nodes get theirs from the beginning.
+ * Returns a fixed pod CIDR for a control-plane node. The node's container engine starts before an API server
+ * could assign one. The range is taken from the end of the cluster CIDR, because other nodes get theirs from
+ * the beginning.
  */
 export function fixedPodCidr(clusterCidr: string, nodeIndex: number): string {
   const parts = splitList(clusterCidr).flatMap((cidr) => {
@@ -92,7 +103,9 @@ export function fixedPodCidr(clusterCidr: string, nodeIndex: number): string {
   return parts.join(',');
 }
 
-/** A hostPath volume and its mount. By default, the mount is read-only and uses the same path as on the host. */
+/**
+ * A hostPath volume and its mount. By default, the mount is read-only and uses the same path as on the host.
+ */
 export interface HostVolume {
   readonly name: string;
   readonly path: string;
@@ -140,8 +153,8 @@ export function nominalHosts(plan: LabPlan): string[] {
  * Returns the CPU request of a control-plane pod that does not get kubeadm's. The default is larger, so that
  * components can renew their Leases in time on a busy machine.
  *
- * The much smaller requests of Killercoda's clusters are used in two cases: in lessons, whose scripts may expect those values, and when the
- * defaults would add up to more than half of the node's CPU.
+ * The much smaller requests of Killercoda's clusters are used in two cases: in lessons, whose scripts may
+ * expect those values, and when the defaults would add up to more than half of the node's CPU.
  */
 export function cpuRequest(plan: LabPlan, member: MemberPlan): string {
   const { host = '' } = member;

@@ -1,6 +1,7 @@
 /**
- * Describes a lab: its members, what each of them runs, and its capabilities. The description is derived from the driver and mode fields of
- * the stored plan, which are optional. Other code can then check for a capability instead of a mode. Pure.
+ * Describes a lab: its members, what each of them runs, and its capabilities. The description is derived from
+ * the driver and mode fields of the stored plan, which are optional. Other code can then check for a
+ * capability instead of a mode. Pure.
  */
 import { oncePer, UsageError } from '@kubelab/component-base';
 import { composeCommand } from './compose-command.ts';
@@ -17,20 +18,23 @@ import { isUpstream, onlyOwnPart, type Part, upstreamProgram } from './upstream.
 
 /** What a driver provides to every lab that it runs. */
 export interface DriverCapabilities {
-  /** If true, each node has its own container runtime, images and file system. If false, pods are only simulated. */
+  /**
+   * If true, each node has its own container runtime, images and file system. If false, pods are only
+   * simulated.
+   */
   readonly hasContainers: boolean;
   /** Pods and Services are reachable: nodes run kube-proxy, DNS and the ingress controller. */
   readonly hasPodNetwork: boolean;
   /** Each member has its own address. Otherwise all members share the machine's loopback interface. */
   readonly hasMemberNetwork: boolean;
   /**
-   * Whether the members are connected by a bridge that kubelab manages. Additional nodes that run containers can join this network, even
-   * from other machines.
+   * Whether the members are connected by a bridge that kubelab manages. Additional nodes that run containers
+   * can join this network, even from other machines.
    */
   readonly hasBridge: boolean;
   /**
-   * If true, a supervisor process restarts the lab's components and hosts the control service. If false, the container engine restarts
-   * them, and the image server hosts the control service.
+   * If true, a supervisor process restarts the lab's components and hosts the control service. If false, the
+   * container engine restarts them, and the image server hosts the control service.
    */
   readonly hasSupervisor: boolean;
   /** The lab needs the machine's Docker or podman engine, and the members' image. */
@@ -39,7 +43,10 @@ export interface DriverCapabilities {
   readonly usesHostPrograms: boolean;
   /** The members' data is in volumes that only containers can reach. Otherwise it is in the lab's folder. */
   readonly keepsDataInVolumes: boolean;
-  /** If true, the driver publishes the members' ports on the host. If false, the members listen on the host's ports directly. */
+  /**
+   * If true, the driver publishes the members' ports on the host. If false, the members listen on the host's
+   * ports directly.
+   */
   readonly publishesPorts: boolean;
   /** The load balancer forwards the ports that nodes publish, so it has to restart when they change. */
   readonly balancerForwardsNodePorts: boolean;
@@ -84,20 +91,29 @@ const DRIVERS: Readonly<Record<DriverName, DriverCapabilities>> = {
   },
 };
 
-/** Returns a driver's capabilities. Used by code that runs before a plan exists, such as the checks in `up` and `doctor`. */
+/**
+ * Returns a driver's capabilities. Used by code that runs before a plan exists, such as the checks in `up`
+ * and `doctor`.
+ */
 export function describeDriver(driver: DriverName): DriverCapabilities {
   return DRIVERS[driver];
 }
 
 /**
- * A member's plan, with derived fields that say what it runs. Do not store it in a plan, because the derived fields would be stored too.
+ * A member's plan, with derived fields that say what it runs. Do not store it in a plan, because the derived
+ * fields would be stored too.
  */
 export interface MemberDescription extends MemberPlan {
   /** How the member runs. Several members may share one process or container; see the field `process`. */
   readonly runsAs: 'process' | 'container' | 'static-pod';
-  /** The path of the upstream program that the member runs, or undefined if it runs kubelab's implementation. */
+  /**
+   * The path of the upstream program that the member runs, or undefined if it runs kubelab's implementation.
+   */
   readonly program: string | undefined;
-  /** False if the member shares a container with other members, because the engine can only stop a whole container. */
+  /**
+   * False if the member shares a container with other members, because the engine can only stop a whole
+   * container.
+   */
   readonly canStopAlone: boolean;
   /** Whether the member acts as the leader without leader election, and so holds no Lease. */
   readonly leadsUnelected: boolean;
@@ -112,8 +128,8 @@ export function describeMember(plan: LabPlan, member: MemberPlan): MemberDescrip
     runsAs: host === undefined ? ownUnit : 'static-pod',
     program: upstreamProgram(plan, kind),
     canStopAlone: ownUnit === 'process' || process === undefined,
-    // A light lab skips leader election, because its components always have a single replica. With election, lease renewals would be most
-    // of an idle lab's work.
+    // A light lab skips leader election, because its components always have a single replica. With election,
+    // lease renewals would be most of an idle lab's work.
     leadsUnelected: plan.light === true && isElected && membersOf(plan, kind).length === 1,
   };
 }
@@ -121,8 +137,8 @@ export function describeMember(plan: LabPlan, member: MemberPlan): MemberDescrip
 /** Capabilities that a command can require with `requireCapability`. */
 interface RequiredCapabilities {
   /**
-   * Whether the lab has its own API servers and certificate authority. False for a lab folder that only holds a node that joined another
-   * lab.
+   * Whether the lab has its own API servers and certificate authority. False for a lab folder that only holds
+   * a node that joined another lab.
    */
   readonly hasControlPlane: boolean;
   /** Whether the lab supports `save` and `reset`. */
@@ -136,7 +152,9 @@ interface RequiredCapabilities {
   readonly servesRaftLog: boolean;
 }
 
-/** What follows from the kind of cluster that a lab imitates. A plan stores only the settings of its preset. */
+/**
+ * What follows from the kind of cluster that a lab imitates. A plan stores only the settings of its preset.
+ */
 interface PresetCapabilities {
   /** False if the lab starts without one, as a kubeadm cluster does. */
   readonly hasDefaultStorageClass: boolean;
@@ -155,8 +173,8 @@ export interface LabDescription extends DriverCapabilities, PresetCapabilities, 
   /** The kernel features that the nodes lack. */
   readonly gaps: readonly Gap[];
   /**
-   * The name of the lab that owns the cluster. It differs from the plan's name if this plan describes a node that joined another lab's
-   * cluster.
+   * The name of the lab that owns the cluster. It differs from the plan's name if this plan describes a node
+   * that joined another lab's cluster.
    */
   readonly cluster: string;
   /** The driver, as `kubelab labs` shows it. */
@@ -166,14 +184,18 @@ export interface LabDescription extends DriverCapabilities, PresetCapabilities, 
   /** Whether the nodes use a CRI runtime. If so, `crictl` works and the runtime writes pod logs to files. */
   readonly hasCri: boolean;
   /**
-   * True if nodes have a pod network as soon as they start. False if the lab has no pod network, or if the user has to install a CNI
-   * plugin.
+   * True if nodes have a pod network as soon as they start. False if the lab has no pod network, or if the
+   * user has to install a CNI plugin.
    */
   readonly hasBuiltInCni: boolean;
-  /** Nodes run systemd, journald, sshd and cron. The kubelet and the runtime are units, configured as kubeadm does it. */
+  /**
+   * Nodes run systemd, journald, sshd and cron. The kubelet and the runtime are units, configured as kubeadm
+   * does it.
+   */
   readonly hasSystemd: boolean;
   /**
-   * True if kubelab itself stores the plan and creates and removes the members, their network and their files. False if Compose does this.
+   * True if kubelab itself stores the plan and creates and removes the members, their network and their
+   * files. False if Compose does this.
    */
   readonly managesMembers: boolean;
   /** What `composeCommand` needs to address the lab, if Compose manages it. */
@@ -189,30 +211,39 @@ export interface LabDescription extends DriverCapabilities, PresetCapabilities, 
   /** The API servers have a gRPC port in addition to REST. */
   readonly hasGrpcApi: boolean;
   /**
-   * Whether the API servers create the RBAC roles for the lab's members. If not, `kubelab up` creates the roles before it starts those
-   * members.
+   * Whether the API servers create the RBAC roles for the lab's members. If not, `kubelab up` creates the
+   * roles before it starts those members.
    */
   readonly hasBuiltInRoles: boolean;
   /**
-   * Whether pods that are bound to a nonexistent node are kept. This matters because the pods that represent the lab's control plane are
-   * bound to such a node, and upstream's pod garbage collector would delete them.
+   * Whether pods that are bound to a nonexistent node are kept. This matters because the pods that represent
+   * the lab's control plane are bound to such a node, and upstream's pod garbage collector would delete them.
    */
   readonly keepsPodsWithoutNode: boolean;
-  /** Whether a Deployment can represent the nodes' DNS servers. Upstream's controller would create pods for it. */
+  /**
+   * Whether a Deployment can represent the nodes' DNS servers. Upstream's controller would create pods for
+   * it.
+   */
   readonly canShowDnsDeployment: boolean;
   /** Whether the API server has the built-in metrics API. */
   readonly canServeMetricsApi: boolean;
-  /** How nodes use the host's images, if the lab imitates Docker Desktop (`shared`), minikube (`fallback`) or kind (`pulled`). */
+  /**
+   * How nodes use the host's images, if the lab imitates Docker Desktop (`shared`), minikube (`fallback`) or
+   * kind (`pulled`).
+   */
   readonly hostImages: 'shared' | 'fallback' | 'pulled' | undefined;
   /** The type of the key that signs service account tokens. An EC key is much faster to generate. */
   readonly tokenKey: 'ec' | 'rsa';
-  /** For a node that joined another lab, the addresses of that lab. Undefined for a lab that runs its own control plane. */
+  /**
+   * For a node that joined another lab, the addresses of that lab. Undefined for a lab that runs its own
+   * control plane.
+   */
   readonly remote: Pick<JoinedLab, 'server' | 'images' | 'registryForward'> | undefined;
 }
 
 /**
- * Caches each plan's description, because it is needed for each of up to a thousand members. Plans are immutable, so entries never go
- * stale.
+ * Caches each plan's description, because it is needed for each of up to a thousand members. Plans are
+ * immutable, so entries never go stale.
  */
 export const describeLab = oncePer(resolve);
 
@@ -277,7 +308,9 @@ function presetCapabilities(plan: LabPlan): PresetCapabilities {
   };
 }
 
-/** Throws a `UsageError` with the reason if the lab lacks the capability. `hint` replaces the default hint. */
+/**
+ * Throws a `UsageError` with the reason if the lab lacks the capability. `hint` replaces the default hint.
+ */
 export function requireCapability(
   plan: LabPlan,
   capability: keyof RequiredCapabilities,
@@ -289,8 +322,8 @@ export function requireCapability(
 }
 
 /**
- * Throws a usage error if the lab's containers are managed by Docker Compose. The `instead` callback receives the lab's `docker compose`
- * command prefix, and returns the hint for the error.
+ * Throws a usage error if the lab's containers are managed by Docker Compose. The `instead` callback receives
+ * the lab's `docker compose` command prefix, and returns the hint for the error.
  */
 export function requireManagedMembers(
   plan: LabPlan,

@@ -13,12 +13,18 @@ export interface EngineRegistryInfo {
   } | null;
 }
 
-/** Matches Docker Desktop's own proxy and mirror. Nodes need no settings for them, because all container traffic uses them anyway. */
+/**
+ * Matches Docker Desktop's own proxy and mirror. Nodes need no settings for them, because all container
+ * traffic uses them anyway.
+ */
 export const OF_DESKTOP = /\.docker\.internal\b/;
 /** The engine replaces the credentials in a proxy's URL with this text. */
 export const HIDDEN_LOGIN = 'xxxxx:xxxxx@';
 
-/** Extracts the registry settings of the host's engine, whether they come from its configuration file, its flags or systemd. */
+/**
+ * Extracts the registry settings of the host's engine, whether they come from its configuration file, its
+ * flags or systemd.
+ */
 export function registriesOfEngine(info: EngineRegistryInfo): RegistrySettings {
   const { Mirrors, InsecureRegistryCIDRs, IndexConfigs } = info.RegistryConfig ?? {};
   const usable = (url = '') =>
@@ -37,7 +43,10 @@ export function registriesOfEngine(info: EngineRegistryInfo): RegistrySettings {
   };
 }
 
-/** Merges the mirrors and insecure registries of all sources. The proxy settings come from the first source that has any. */
+/**
+ * Merges the mirrors and insecure registries of all sources. The proxy settings come from the first source
+ * that has any.
+ */
 export function mergeRegistries(sources: readonly RegistrySettings[]): RegistrySettings {
   const { httpProxy, httpsProxy, noProxy }: Proxies = sources.find(hasProxy) ?? {};
   const all = (key: 'mirrors' | 'insecure') => [...new Set(sources.flatMap((source) => source[key] ?? []))];
@@ -54,7 +63,10 @@ export interface ProxyFiles {
   readonly client?: Proxies | undefined;
 }
 
-/** Returns the merged registry settings for nodes. A proxy on the host's loopback is skipped, because nodes cannot reach it. */
+/**
+ * Returns the merged registry settings for nodes. A proxy on the host's loopback is skipped, because nodes
+ * cannot reach it.
+ */
 export function nodeRegistries(
   shell: Proxies,
   files: ProxyFiles,

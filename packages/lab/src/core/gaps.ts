@@ -15,8 +15,8 @@ const EFFECTS = {
 } as const;
 
 /**
- * An optional kernel feature. `iptables` is only reported as missing if `nftables` is missing too. `root` means root on the host, not root
- * in a user namespace.
+ * An optional kernel feature. `iptables` is only reported as missing if `nftables` is missing too. `root`
+ * means root on the host, not root in a user namespace.
  */
 export type Feature = keyof typeof EFFECTS;
 

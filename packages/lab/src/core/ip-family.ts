@@ -1,4 +1,6 @@
-/** The IP families of a lab's pods, Services and nodes. Members always connect to each other over IPv4. Pure. */
+/**
+ * The IP families of a lab's pods, Services and nodes. Members always connect to each other over IPv4. Pure.
+ */
 import { UsageError } from '@kubelab/component-base';
 import { DEFAULT_POD_CIDRS, DEFAULT_SERVICE_CIDRS } from '@kubelab/component-base/default-networks';
 import { addressAt, type IpFamily, ipFamilyOf, parseNetwork, splitList } from '@kubelab/component-base/ip';
@@ -21,7 +23,8 @@ export interface LabNetworks {
 }
 
 /**
- * Returns the pod and Service CIDRs of a new lab. For dual-stack, each is a comma-separated pair. Throws `UsageError` for invalid subnets.
+ * Returns the pod and Service CIDRs of a new lab. For dual-stack, each is a comma-separated pair. Throws
+ * `UsageError` for invalid subnets.
  */
 export function labNetworks(family: LabIpFamily, network: LabNetwork | undefined): LabNetworks {
   const pods = subnets('podSubnet', network?.podSubnet, family, DEFAULT_POD_CIDRS);
@@ -40,8 +43,9 @@ const LARGER_POD_CIDRS: Readonly<Record<string, { readonly wide: string; readonl
 const WIDE_NODES_MAX = 1024;
 
 /**
- * Enlarges the default pod CIDRs for a very large lab. Each larger range contains the default one, so existing nodes keep their pod CIDRs.
- * A wide range is not enlarged again, because fixed pod CIDRs are counted from its end.
+ * Enlarges the default pod CIDRs for a very large lab. Each larger range contains the default one, so
+ * existing nodes keep their pod CIDRs. A wide range is not enlarged again, because fixed pod CIDRs are
+ * counted from its end.
  */
 export function withRoomFor(nodeCount: number, clusterCidr: string): string {
   if (nodeCount <= NODES_MAX) return clusterCidr;
@@ -92,13 +96,18 @@ export function hasIpv6(plan: Pick<LabPlan, 'ipFamily' | 'driver'>): boolean {
   );
 }
 
-/** Returns a member's addresses from the plan, IPv4 first. The list is empty for a container, whose addresses the engine assigns. */
+/**
+ * Returns a member's addresses from the plan, IPv4 first. The list is empty for a container, whose addresses
+ * the engine assigns.
+ */
 export function memberAddresses(plan: LabPlan, { address }: MemberPlan): string[] {
   if (address === undefined) return [];
   return hasIpv6(plan) ? [address, memberIpv6(plan, address)] : [address];
 }
 
-/** Chooses the addresses that a node reports in its Node object, and those that its servers listen on. Pure. */
+/**
+ * Chooses the addresses that a node reports in its Node object, and those that its servers listen on. Pure.
+ */
 export function ownNodeAddresses(
   interfaces: Readonly<Record<string, readonly InterfaceAddress[] | undefined>>,
   clusterCidr: string,

@@ -29,11 +29,16 @@ export interface NodeLink {
   readonly vni: number;
 }
 
-/** The ConfigMap in kube-system that holds a `NodeLink` for each node on another machine, keyed by node name. */
+/**
+ * The ConfigMap in kube-system that holds a `NodeLink` for each node on another machine, keyed by node name.
+ */
 export const JOIN_LINKS = 'kubelab-links';
 export const VNI_MAX = 2 ** 24 - 1;
 
-/** Parses the links in the ConfigMap. Invalid entries are skipped, because anyone with a bootstrap token can write to it. */
+/**
+ * Parses the links in the ConfigMap. Invalid entries are skipped, because anyone with a bootstrap token can
+ * write to it.
+ */
 export function parseLinks(data: Readonly<Record<string, string>> = {}): NodeLink[] {
   return Object.values(data).flatMap((text) => {
     const { address, machine, vni } = attempt(() => JSON.parse(text) as Partial<NodeLink> | null) ?? {};
@@ -69,11 +74,17 @@ export function parseToken(text: string): BootstrapToken | undefined {
   return id === undefined || secret === undefined ? undefined : { id, secret };
 }
 
-/** The range for the last octet of node addresses. Joined nodes count down from the maximum, and the lab's own nodes count up. */
+/**
+ * The range for the last octet of node addresses. Joined nodes count down from the maximum, and the lab's own
+ * nodes count up.
+ */
 const ADDRESS_MAX = 200;
 const ADDRESS_MIN = 101;
 
-/** Returns the plan for a node that joins a lab. The node has its own lab folder, and is the only member in the plan. */
+/**
+ * Returns the plan for a node that joins a lab. The node has its own lab folder, and is the only member in
+ * the plan.
+ */
 export function planJoined(
   joined: JoinedLab,
   node: { readonly name: string; readonly folderName: string; readonly driver: DriverName },
@@ -98,7 +109,10 @@ export function planJoined(
   };
 }
 
-/** Returns a free address in the lab's network and the matching node index for a joining node, or undefined if all are taken. */
+/**
+ * Returns a free address in the lab's network and the matching node index for a joining node, or undefined if
+ * all are taken.
+ */
 export function freeNodeAddress(
   memberCidr: string,
   taken: ReadonlySet<string>,

@@ -1,11 +1,13 @@
 /** Defines the add-ons for clusters created by `kubelab kind`. Pure. */
 
 /**
- * The workloads that kind runs in `kube-system`. kubelab has a built-in equivalent of each. A node runs that equivalent only while a pod of
- * the workload is on the node.
+ * The workloads that kind runs in `kube-system`. kubelab has a built-in equivalent of each. A node runs that
+ * equivalent only while a pod of the workload is on the node.
  */
 export const KIND_WORKLOADS = ['coredns', 'kube-proxy', 'kindnet'] as const;
-/** The add-ons that a regular kubelab lab has but a kind cluster does not. `ingress` includes the Gateway API. */
+/**
+ * The add-ons that a regular kubelab lab has but a kind cluster does not. `ingress` includes the Gateway API.
+ */
 export const KIND_EXTRAS = ['ingress', 'load-balancer', 'metrics'] as const;
 
 export type KindWorkload = (typeof KIND_WORKLOADS)[number];
@@ -15,7 +17,10 @@ export interface KindAddons {
   readonly kindAddons?: readonly KindWorkload[] | undefined;
 }
 
-/** Whether the lab contains the objects that a cluster created by the kind tool has, instead of kubelab's default objects. */
+/**
+ * Whether the lab contains the objects that a cluster created by the kind tool has, instead of kubelab's
+ * default objects.
+ */
 export function hasKindObjects({ kindAddons }: KindAddons): boolean {
   return kindAddons !== undefined;
 }

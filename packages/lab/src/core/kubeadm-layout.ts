@@ -1,6 +1,7 @@
 /**
- * The files of a control-plane node as kubeadm writes them: static pod manifests with upstream's command lines, certificates and
- * kubeconfigs. Settings that only kubelab's components have are passed in the environment, so they do not appear in a manifest. Pure.
+ * The files of a control-plane node as kubeadm writes them: static pod manifests with upstream's command
+ * lines, certificates and kubeconfigs. Settings that only kubelab's components have are passed in the
+ * environment, so they do not appear in a manifest. Pure.
  */
 import { extraArgsOf, KUBEADM_PKI } from './component-files.ts';
 import { componentOf, type HostVolume, manifestName } from './control-plane-pods.ts';
@@ -51,15 +52,18 @@ const FILES: Readonly<Record<Part, Readonly<Record<string, string>>>> = {
 };
 
 /**
- * Returns the member's files under `/etc/kubernetes`. Only the first member of each kind on a node has files there, because the names would
- * collide. A second API server, for example, uses its own folder instead.
+ * Returns the member's files under `/etc/kubernetes`. Only the first member of each kind on a node has files
+ * there, because the names would collide. A second API server, for example, uses its own folder instead.
  */
 function ownFiles(plan: LabPlan, member: MemberPlan): Readonly<Record<string, string>> {
   const { kind } = member;
   return isPart(kind) && manifestName(plan, member) === componentOf(kind) ? FILES[kind] : {};
 }
 
-/** Returns the files that a member adds to its node's `/etc/kubernetes`, mapped to their source paths in the lab's folder. */
+/**
+ * Returns the files that a member adds to its node's `/etc/kubernetes`, mapped to their source paths in the
+ * lab's folder.
+ */
 export function kubeadmFiles(plan: LabPlan, member: MemberPlan): Record<string, string> {
   const own = Object.entries(ownFiles(plan, member)).map(([file, source]): [string, string] => [
     file,
@@ -77,7 +81,10 @@ export function kubeadmFiles(plan: LabPlan, member: MemberPlan): Record<string, 
   };
 }
 
-/** Returns the server URL for a node's kubeconfigs. As with kubeadm, only a cluster with several API servers uses a load balancer. */
+/**
+ * Returns the server URL for a node's kubeconfigs. As with kubeadm, only a cluster with several API servers
+ * uses a load balancer.
+ */
 export function kubeadmServer(plan: LabPlan): string {
   const [first, ...others] = membersOf(plan, 'apiserver');
   return `https://${inside(first === undefined || others.length > 0 ? balancerOf(plan) : first, 'rest')}`;
@@ -113,7 +120,8 @@ export function kubeadmCommand(plan: LabPlan, member: MemberPlan, { config }: Me
   );
   // Make the API server exit if it cannot reach etcd at startup, as upstream's does.
   if (kind === 'apiserver') own.push('--etcd-startup-timeout=20s');
-  // The load balancer has no health checks, so an API server must keep working after it has lost its own etcd member.
+  // The load balancer has no health checks, so an API server must keep working after it has lost its own etcd
+  // member.
   const local = kind === 'apiserver' ? localEtcd(plan, member) : undefined;
   const others = membersOf(plan, 'etcd').filter((etcd) => local !== undefined && etcd !== local);
   if (others.length > 0)
@@ -130,12 +138,12 @@ export function kubeadmCommand(plan: LabPlan, member: MemberPlan, { config }: Me
 }
 
 /**
- * Returns the extra flags that a component needs in a lab with kubeadm's layout. They include flags that kubeadm sets but other labs leave
- * at their defaults, and flags that need a different value in a static pod.
+ * Returns the extra flags that a component needs in a lab with kubeadm's layout. They include flags that
+ * kubeadm sets but other labs leave at their defaults, and flags that need a different value in a static pod.
  */
 function addedFlags(plan: LabPlan, member: MemberPlan, kubeconfig: string | undefined) {
-  // A node container gets its address from the container engine, so the plan does not have it. In that case, use `$(HOST_IP)`, which the
-  // kubelet fills in.
+  // A node container gets its address from the container engine, so the plan does not have it. In that case,
+  // use `$(HOST_IP)`, which the kubelet fills in.
   const address = member.address ?? '$(HOST_IP)';
   const isIpv4 = member.address !== undefined || plan.ipFamily === undefined;
   const etcd = localEtcd(plan, member);
@@ -152,8 +160,9 @@ function addedFlags(plan: LabPlan, member: MemberPlan, kubeconfig: string | unde
         isIpv4 && plan.isOnKindNetwork !== true
           ? `https://127.0.0.1:${client},https://${address}:${client}`
           : undefined,
-      // As with kubeadm, an API server that is given the peer port on loopback gets "connection refused". Several members must listen on
-      // all addresses, because their names may resolve to another of the node's networks.
+      // As with kubeadm, an API server that is given the peer port on loopback gets "connection refused".
+      // Several members must listen on all addresses, because their names may resolve to another of the
+      // node's networks.
       'listen-peer-urls':
         isIpv4 && describeLab(plan).hasSystemd && membersOf(plan, 'etcd').length === 1
           ? `https://${address}:${member.ports.peer}`
@@ -184,8 +193,9 @@ function addedFlags(plan: LabPlan, member: MemberPlan, kubeconfig: string | unde
 }
 
 /**
- * Returns the etcd member on an API server's node, if the manifest names only that one, as kubeadm's does. With several members, that
- * applies only to labs with systemd, because the server then cannot start while its member is down.
+ * Returns the etcd member on an API server's node, if the manifest names only that one, as kubeadm's does.
+ * With several members, that applies only to labs with systemd, because the server then cannot start while
+ * its member is down.
  */
 function localEtcd(plan: LabPlan, { host }: MemberPlan): MemberPlan | undefined {
   const members = membersOf(plan, 'etcd');
@@ -194,7 +204,10 @@ function localEtcd(plan: LabPlan, { host }: MemberPlan): MemberPlan | undefined 
     : undefined;
 }
 
-/** Returns the hostPath volumes that kubeadm mounts for this component. `data` is etcd's data folder on the node. */
+/**
+ * Returns the hostPath volumes that kubeadm mounts for this component. `data` is etcd's data folder on the
+ * node.
+ */
 export function kubeadmVolumes({ kind }: MemberPlan, data: string): HostVolume[] {
   const folder = (name: string, path: string) => ({ name, path, type: 'DirectoryOrCreate' });
   const certs = folder('k8s-certs', KUBEADM_PKI);
@@ -218,8 +231,8 @@ const PROBE_PATHS: Readonly<Record<Part, readonly [string, string, string?]>> = 
 };
 
 /**
- * Returns kubeadm's probes and their port, as fields of the member's container. Only labs with systemd have them, because a liveness probe
- * restarts a component that the user has paused.
+ * Returns kubeadm's probes and their port, as fields of the member's container. Only labs with systemd have
+ * them, because a liveness probe restarts a component that the user has paused.
  */
 export function kubeadmProbes(plan: LabPlan, { kind, ports }: MemberPlan): object {
   if (!describeLab(plan).hasSystemd || !isPart(kind)) return {};

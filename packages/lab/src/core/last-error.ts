@@ -1,4 +1,5 @@
-// The image build imports this file before any npm package is installed, so this file must not import any package.
+// The image build imports this file before any npm package is installed, so this file must not import any
+// package.
 interface LogLine {
   readonly level?: string;
   readonly msg?: string;

@@ -32,12 +32,15 @@ export interface MemberPaths {
 }
 
 /**
- * The value of etcd's `--max-txn-ops`. A Service claims and releases one key per node port in a single transaction, so the default of 128
- * would limit its number of ports.
+ * The value of etcd's `--max-txn-ops`. A Service claims and releases one key per node port in a single
+ * transaction, so the default of 128 would limit its number of ports.
  */
 const TXN_OPS_MAX = 4096;
 
-/** The controllers that `addons-1` runs: DNS, storage, load balancers, the Gateway API, and serving certificates for joining nodes. */
+/**
+ * The controllers that `addons-1` runs: DNS, storage, load balancers, the Gateway API, and serving
+ * certificates for joining nodes.
+ */
 const ADDONS = [
   'cluster-dns-controller',
   'storage-class-installer',
@@ -48,8 +51,8 @@ const ADDONS = [
 ];
 
 /**
- * Returns the arguments of `kubelab` that start a member. They use upstream's flags and are the same for every driver. If the member runs
- * an upstream program, the first element is that program's path. Pure.
+ * Returns the arguments of `kubelab` that start a member. They use upstream's flags and are the same for
+ * every driver. If the member runs an upstream program, the first element is that program's path. Pure.
  */
 export function memberCommand(plan: LabPlan, member: MemberPlan, paths: MemberPaths): string[] {
   const words = ownCommand(plan, member, paths);
@@ -147,8 +150,8 @@ function apiserverFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): 
     'tls-private-key-file': `${pki}/apiserver.key`,
     'service-cluster-ip-range': plan.serviceCidr,
     'service-account-issuer': issuer,
-    // If the container engine assigns the API server's address, that address is not in the serving certificate. In that case, base the JWKS
-    // URI on the issuer URL.
+    // If the container engine assigns the API server's address, that address is not in the serving
+    // certificate. In that case, base the JWKS URI on the issuer URL.
     'service-account-jwks-uri': member.address === undefined ? `${issuer}/openid/v1/jwks` : undefined,
     'service-account-key-file': `${pki}/sa.pub`,
     'service-account-signing-key-file': `${pki}/sa.key`,
@@ -177,8 +180,8 @@ function metricsPort(plan: LabPlan, member: MemberPlan): Readonly<Record<string,
 }
 
 function lbFlags(plan: LabPlan, member: MemberPlan, { config }: MemberPaths): string[] {
-  // A load balancer that runs as a plain process listens directly on the port that the kubeconfig names. If it runs in a container, the
-  // container engine publishes that port instead.
+  // A load balancer that runs as a plain process listens directly on the port that the kubeconfig names. If
+  // it runs in a container, the container engine publishes that port instead.
   const listen = new Set([`${listenHost(member)}:${member.ports.rest}`]);
   const { publishesPorts, balancerForwardsNodePorts } = describeLab(plan);
   if (!publishesPorts) {
@@ -200,8 +203,9 @@ function lbFlags(plan: LabPlan, member: MemberPlan, { config }: MemberPaths): st
 }
 
 /**
- * Returns the addresses that the load balancer listens on, which is normally just the `--listen` address. A listener on 0.0.0.0 would
- * conflict with another component that uses the same port, so in that case the host's individual addresses are returned instead.
+ * Returns the addresses that the load balancer listens on, which is normally just the `--listen` address. A
+ * listener on 0.0.0.0 would conflict with another component that uses the same port, so in that case the
+ * host's individual addresses are returned instead.
  */
 function apiAddresses({ listen, members }: LabPlan, port: number | undefined): readonly string[] {
   if (listen === undefined) return [];
@@ -234,8 +238,8 @@ function nodePortForwards(plan: LabPlan): string[] {
 
 /** Returns the flags for a member that takes part in leader election, followed by the flags in `own`. */
 function leaderFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths, own: FlagValues): string[] {
-  // With a single replica, use upstream's longer leader election timeouts. With short timeouts, the replica could lose its Lease on a busy
-  // machine, and there would be no standby to take over.
+  // With a single replica, use upstream's longer leader election timeouts. With short timeouts, the replica
+  // could lose its Lease on a busy machine, and there would be no standby to take over.
   const isAlone = membersOf(plan, member.kind).length === 1;
   const { leaderElection } = isAlone ? clocksOf('kubernetes') : clocksOfLab(plan);
   return flagList({
@@ -307,7 +311,8 @@ function addonsFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): str
 function addonSettings(plan: LabPlan) {
   const { hasPodNetwork, hasDefaultStorageClass, canShowDnsDeployment } = describeLab(plan);
   return {
-    // A kubeadm cluster has no default class, so a claim without a class binds to a volume that the administrator has created.
+    // A kubeadm cluster has no default class, so a claim without a class binds to a volume that the
+    // administrator has created.
     'default-storage-class': hasDefaultStorageClass ? undefined : false,
     'default-storage-provisioner': plan.storageProvisioner,
     'built-in-provisioner': hasAddon(plan, 'storage') ? undefined : false,
@@ -316,8 +321,8 @@ function addonSettings(plan: LabPlan) {
     'cluster-dns-ip': hasKubeadmObjects(plan) ? '' : plan.dnsIp,
     'cluster-dns-deployment': canShowDnsDeployment ? undefined : false,
     'cluster-domain': plan.clusterDomain,
-    // LoadBalancer Services get addresses from the upper end of the members' subnet. With the docker driver, the IPv4 range is `auto`,
-    // because the container engine chooses the subnet.
+    // LoadBalancer Services get addresses from the upper end of the members' subnet. With the docker driver,
+    // the IPv4 range is `auto`, because the container engine chooses the subnet.
     'load-balancer-range': balancerRanges(plan),
     'load-balancer-hostname': plan.loadBalancerHostname,
     'gateway-api': hasPodNetwork && hasAddon(plan, 'gateway-api') ? true : undefined,
@@ -342,8 +347,8 @@ function publishedWebPorts(plan: LabPlan): string | undefined {
 }
 
 /**
- * Returns the setting that forwards connections to the lab's registry, in the form `LISTEN,…=TARGET`. The listen addresses include the
- * registry's former ports, because image names may still contain them.
+ * Returns the setting that forwards connections to the lab's registry, in the form `LISTEN,…=TARGET`. The
+ * listen addresses include the registry's former ports, because image names may still contain them.
  */
 export function registryForward(images: MemberPlan | undefined): string | undefined {
   const port = images?.published.registry;
@@ -374,8 +379,8 @@ function imagesFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): str
 }
 
 /**
- * Returns the pod and Service CIDRs for `--host-routes`. Only IPv4 networks are routed, because the engine does not always give the host an
- * address in the lab's IPv6 network.
+ * Returns the pod and Service CIDRs for `--host-routes`. Only IPv4 networks are routed, because the engine
+ * does not always give the host an address in the lab's IPv6 network.
  */
 function hostRoutes({ clusterCidr, serviceCidr }: LabPlan): string | undefined {
   const networks = [clusterCidr, serviceCidr].flatMap(splitList);
@@ -393,7 +398,8 @@ function nodeFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): strin
   const clocks = clocksOfLab(plan);
   const { runtime, remote } = describeLab(plan);
   const images = membersOf(plan, 'images')[0];
-  // In a large lab, skip intermediate pod statuses and their events, which would make up two thirds of the writes for a pod.
+  // In a large lab, skip intermediate pod statuses and their events, which would make up two thirds of the
+  // writes for a pod.
   const terse = membersOf(plan, 'node').length > NODES_MAX ? { 'hollow-progress': false } : {};
   const args = Object.entries({ ...terse, ...member.node?.kubeletExtraArgs });
   const flags = flagList({
@@ -490,7 +496,10 @@ function apiServers(plan: LabPlan, port: 'rest' | 'grpc', scheme = ''): string {
     .join(',');
 }
 
-/** Returns the URL of the control service, which runs in the supervisor, or in the image server if the lab has no supervisor. */
+/**
+ * Returns the URL of the control service, which runs in the supervisor, or in the image server if the lab has
+ * no supervisor.
+ */
 export function controlUrl(plan: LabPlan, member: MemberPlan | undefined): string | undefined {
   if (describeLab(plan).hasSupervisor)
     return member === undefined ? undefined : `https://127.0.0.1:${member.ports.control}`;

@@ -2,8 +2,8 @@
 import type { LabPlan } from './plan.ts';
 
 /**
- * Expands a name or a range such as `node-1..5`. The first and last name are always returned. Names between them are returned only if they
- * are in the plan.
+ * Expands a name or a range such as `node-1..5`. The first and last name are always returned. Names between
+ * them are returned only if they are in the plan.
  */
 export function namesOf(plan: Pick<LabPlan, 'members'>, word: string): string[] {
   const [, kind, from, to] = /^(.+)-(\d+)\.\.(?:\1-)?(\d+)$/.exec(word) ?? [];

@@ -11,7 +11,10 @@ export interface NodeMount {
   readonly isInLab?: boolean | undefined;
 }
 
-/** Finds the innermost mount that contains `path`, and returns a mount of just that path. Undefined if no mount contains the path. */
+/**
+ * Finds the innermost mount that contains `path`, and returns a mount of just that path. Undefined if no
+ * mount contains the path.
+ */
 export function mountAt(mounts: readonly NodeMount[], path: string): NodeMount | undefined {
   const containerPath = posix.resolve('/', path);
   const [mount] = mounts
@@ -34,7 +37,10 @@ export function hostPathOf({ hostPath, isInLab }: NodeMount, labFolder: string):
 
 export const NODE_LOGS = '/var/log';
 
-/** Whether a mount at this path would overlap the kubelet's pod log folders. The kubelet deletes unknown files in those folders. */
+/**
+ * Whether a mount at this path would overlap the kubelet's pod log folders. The kubelet deletes unknown files
+ * in those folders.
+ */
 export function holdsPodLogs(path: string): boolean {
   const folders = ['pods', 'containers', 'removed-pods'].map((name) => `${NODE_LOGS}/${name}`);
   return folders.some((folder) => isWithin(path, folder) || isWithin(folder, path));
@@ -43,7 +49,10 @@ export function holdsPodLogs(path: string): boolean {
 export const KUBELET_DIR = '/var/lib/kubelet';
 export const DOCKER_DIR = '/var/lib/docker';
 
-/** Whether a mount at this path would overlap a folder whose files the kubelet or the runtime creates and deletes. */
+/**
+ * Whether a mount at this path would overlap a folder whose files the kubelet or the runtime creates and
+ * deletes.
+ */
 export function holdsNodeState(path: string): boolean {
   const ofKubelet = ['pods', 'volumes', 'lab-stop', 'sandboxes'].map((name) => `${KUBELET_DIR}/${name}`);
   const folders = [...ofKubelet, DOCKER_DIR, '/var/lib/containerd'];

@@ -8,7 +8,9 @@ import type { NodePort, NodeSettings } from './settings.ts';
 /** The lists of an existing node that `up` replaces. A list that is not given is kept. */
 export const NODE_LISTS = ['labels', 'taints', 'mounts', 'ports'] as const;
 
-/** Applies a request to an existing lab: it changes the nodes that the lab has, and adds the missing members. */
+/**
+ * Applies a request to an existing lab: it changes the nodes that the lab has, and adds the missing members.
+ */
 export function changePlan(before: LabPlan, request: LabRequest, allocate: Allocator): LabPlan {
   const plan = extendPlan(changeNodes(before, request, allocate), request, allocate);
   requireDistinctPorts(plan, before);
@@ -31,7 +33,10 @@ function changeNodes(plan: LabPlan, request: LabRequest, allocate: Allocator): L
   return { ...plan, members: plan.members.map(change) };
 }
 
-/** Chooses a host port for each port that has none. A port that the node already publishes keeps its host port. */
+/**
+ * Chooses a host port for each port that has none. A port that the node already publishes keeps its host
+ * port.
+ */
 function withHostPorts(ports: readonly NodePort[], node: NodeSettings | undefined, allocate: Allocator) {
   const spare = (node?.ports ?? []).filter((old) => !ports.some(({ hostPort }) => hostPort === old.hostPort));
   return ports.map((port) => {

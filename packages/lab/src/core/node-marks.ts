@@ -1,4 +1,6 @@
-/** The labels and taints that a lab gives its nodes. Kubelets are not allowed to set roles themselves. Pure. */
+/**
+ * The labels and taints that a lab gives its nodes. Kubelets are not allowed to set roles themselves. Pure.
+ */
 import type { DeepReadonly, NodeSpec, ObjectMeta, Taint } from '@kubelab/api';
 import { describeLab } from './description.ts';
 import { hasKindObjects } from './kind-addons.ts';
@@ -9,17 +11,26 @@ import type { NodeSettings } from './settings.ts';
 const DONE = 'kubelab.dev/settings-applied';
 const ROLE = 'node-role.kubernetes.io/';
 
-/** The taint that is added to a node while it is being stopped, so that replacement pods are scheduled on other nodes. */
+/**
+ * The taint that is added to a node while it is being stopped, so that replacement pods are scheduled on
+ * other nodes.
+ */
 export const STOPPING = { key: 'kubelab.dev/stopping', effect: 'NoSchedule' };
 
 export interface NodeMarks extends Pick<NodeSettings, 'labels' | 'taints'> {
-  /** Only set for the nodes of a kind cluster. Nodes with a provider ID get no worker role label, because kind does not set one. */
+  /**
+   * Only set for the nodes of a kind cluster. Nodes with a provider ID get no worker role label, because kind
+   * does not set one.
+   */
   readonly providerId?: string | undefined;
   /** True if the node gets no default role label, as with kubeadm. */
   readonly hasNoDefaultRole?: true;
 }
 
-/** Returns the node's settings. They include the labels that kubeadm, kind or minikube would add to a lab like theirs. */
+/**
+ * Returns the node's settings. They include the labels that kubeadm, kind or minikube would add to a lab like
+ * theirs.
+ */
 export function marksOf(plan: LabPlan, { name, node: given = {} }: MemberPlan): NodeMarks {
   const node = given.role ? { ...given, labels: { [ROLE + given.role]: '', ...given.labels } } : given;
   const { hasKubeadmConventions, isMinikubeProfile } = describeLab(plan);
@@ -50,8 +61,8 @@ export interface MarkedNode {
 }
 
 /**
- * Returns the merge patch that labels and taints a new Node, or undefined if that was already done. A node without a role label gets the
- * worker role, which `kubectl get nodes` shows.
+ * Returns the merge patch that labels and taints a new Node, or undefined if that was already done. A node
+ * without a role label gets the worker role, which `kubectl get nodes` shows.
  */
 export function marksPatch({ metadata, spec }: MarkedNode, marks: NodeMarks): object | undefined {
   if (DONE in (metadata.annotations ?? {})) return undefined;
@@ -87,8 +98,8 @@ function labelsOf(
 }
 
 /**
- * Returns the merge patch for a change of a node's configured labels and taints, or undefined if there is none.
- * It leaves all others as the user has set them.
+ * Returns the merge patch for a change of a node's configured labels and taints, or undefined if there is
+ * none. It leaves all others as the user has set them.
  */
 export function changedMarksPatch(
   { metadata, spec }: MarkedNode,
@@ -115,7 +126,10 @@ export function changedMarksPatch(
   };
 }
 
-/** Describes a change in the words of `kubectl label` and `kubectl taint`, such as `label tier=db, taint a:NoSchedule-`. */
+/**
+ * Describes a change in the words of `kubectl label` and `kubectl taint`, such as
+ * `label tier=db, taint a:NoSchedule-`.
+ */
 export function describeMarksChange(before: NodeMarks, after: NodeMarks): string {
   const [old, wanted] = [labelsOf(before), labelsOf(after)];
   const labels = Object.keys({ ...old, ...wanted })
@@ -138,7 +152,9 @@ export function withMarks(
   return { ...others, ...(role && { role }), ...(labels && { labels }), ...(taints && { taints }) };
 }
 
-/** Returns the merge patch that adds or removes the `STOPPING` taint, or undefined if nothing has to change. */
+/**
+ * Returns the merge patch that adds or removes the `STOPPING` taint, or undefined if nothing has to change.
+ */
 export function stoppingPatch({ metadata, spec }: MarkedNode, isStopping: boolean): object | undefined {
   const before = spec.taints ?? [];
   const others = before.filter(({ key }) => key !== STOPPING.key);

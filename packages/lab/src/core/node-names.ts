@@ -1,5 +1,6 @@
 /**
- * Pure functions that define the valid node names. Names are restricted because folders, containers and certificates are named after nodes.
+ * Pure functions that define the valid node names. Names are restricted because folders, containers and
+ * certificates are named after nodes.
  */
 import { LESSON_NODES, MEMBER_KINDS } from './plan.ts';
 
@@ -8,7 +9,8 @@ export const NODE_NAME_MAX = 63;
 /** Matches lowercase host names, but no IPv4 address. */
 const HOST_NAME = /^(?!\d+(\.\d+){3}$)([a-z\d]([a-z\d-]*[a-z\d])?\.)*[a-z\d]([a-z\d-]*[a-z\d])?$/;
 /**
- * Matches node names in a `kubelab kind` cluster, such as `dev-control-plane` and `dev-worker2`. No other member's name has such a suffix.
+ * Matches node names in a `kubelab kind` cluster, such as `dev-control-plane` and `dev-worker2`. No other
+ * member's name has such a suffix.
  */
 const NAMED_BY_ROLE = /^([a-z\d]([a-z\d-]*[a-z\d])?\.)*[a-z\d][a-z\d-]*-(control-plane|worker)\d*$/;
 const MEMBER_NAME = new RegExp(`^(${[...MEMBER_KINDS, 'hollow-nodes'].join('|')})-\\d+$`);
@@ -47,7 +49,9 @@ export function nodeNumber(name: string): number | undefined {
     : Number(number);
 }
 
-/** Returns the prefix with the number after the highest that `names` have. If they have none, it is `first`. */
+/**
+ * Returns the prefix with the number after the highest that `names` have. If they have none, it is `first`.
+ */
 export function nextNodeName(prefix: string, names: readonly string[], first: number): string {
   const numbers = names
     .filter((name) => name.startsWith(prefix) && /^\d+$/.test(name.slice(prefix.length)))

@@ -135,7 +135,8 @@ suite('lab plan', () => {
   test("etcd's --max-txn-ops is large enough for a Service that allocates every NodePort", () => {
     const plan = planLab(request, allocator());
     const words = memberCommand(plan, member(plan, 'etcd-1'), { config: '/c', data: '/d' });
-    // One transaction writes a key for each node port, plus the Service, a quota, and two keys for each of its IP addresses.
+    // One transaction writes a key for each node port, plus the Service, a quota, and two keys for each of
+    // its IP addresses.
     assert.ok(Number(/--max-txn-ops=(\d+)/.exec(words.join(' '))?.[1]) >= 32_768 - 30_000 + 6);
   });
 

@@ -1,4 +1,7 @@
-/** A lab's plan lists its members and their addresses. `planning.ts` creates it, and it is stored in the lab's folder. Pure. */
+/**
+ * A lab's plan lists its members and their addresses. `planning.ts` creates it, and it is stored in the lab's
+ * folder. Pure.
+ */
 import { oncePer } from '@kubelab/component-base';
 import { addressAt, parseNetwork, splitList } from '@kubelab/component-base/ip';
 import type { AddonPods } from './addon-pods.ts';
@@ -43,7 +46,10 @@ export interface LabBasics extends KeptSettings, KindAddons {
   readonly listen?: ApiListener | undefined;
   /** The cluster's name, if the lab was created by `kubelab kind`. That command only sees such labs. */
   readonly kindCluster?: string | undefined;
-  /** True if the nodes and API servers are also on the Docker network `kind`, and the nodes' containers have kind's names. */
+  /**
+   * True if the nodes and API servers are also on the Docker network `kind`, and the nodes' containers have
+   * kind's names.
+   */
   readonly isOnKindNetwork?: boolean | undefined;
   readonly driver: DriverName;
   readonly timings: Timings;
@@ -53,7 +59,10 @@ export interface LabBasics extends KeptSettings, KindAddons {
 }
 
 export interface LabPlan extends LabBasics, PartChoices, AddonPods {
-  /** Used instead of `name` to name containers and namespaces. Set if a lab in another home folder already has the same name. */
+  /**
+   * Used instead of `name` to name containers and namespaces. Set if a lab in another home folder already has
+   * the same name.
+   */
   readonly nameOnMachine?: string | undefined;
   /** True if the nodes are hollow only because no other driver worked when the lab was created. */
   readonly isFallback?: boolean | undefined;
@@ -77,7 +86,10 @@ export interface LabPlan extends LabBasics, PartChoices, AddonPods {
   readonly init?: 'systemd' | undefined;
   /** Set if this plan describes a single node that has joined another lab. Identifies that lab. */
   readonly joined?: JoinedLab | undefined;
-  /** Set for a lab that `docker compose up` created. Its plan is derived from the engine for each command, and is never stored. */
+  /**
+   * Set for a lab that `docker compose up` created. Its plan is derived from the engine for each command, and
+   * is never stored.
+   */
   readonly compose?: ComposeProject | undefined;
   readonly members: readonly MemberPlan[];
 }
@@ -114,11 +126,19 @@ export interface MemberPlan {
   readonly published: Readonly<Record<string, number>>;
   /** The node that runs the member as a static pod. Absent if it is a process or a container of its own. */
   readonly host?: string | undefined;
-  /** The name of the process that the member shares with other members. Absent if it has a dedicated process. */
+  /**
+   * The name of the process that the member shares with other members. Absent if it has a dedicated process.
+   */
   readonly process?: string | undefined;
-  /** True if the node registers with a pod CIDR derived from its index, instead of waiting for one to be assigned. */
+  /**
+   * True if the node registers with a pod CIDR derived from its index, instead of waiting for one to be
+   * assigned.
+   */
   readonly hasFixedPodCidr?: boolean | undefined;
-  /** The ports that the lab's registry had before the lab was restored. Existing image names still contain them. */
+  /**
+   * The ports that the lab's registry had before the lab was restored. Existing image names still contain
+   * them.
+   */
   readonly formerRegistryPorts?: readonly number[] | undefined;
   readonly node?: NodeSettings | undefined;
 }
@@ -144,7 +164,10 @@ export const NODE_ENVIRONMENT_FIELDS = [
 /** The part of a lab's plan that applies to each of its nodes, including nodes on other machines. */
 export type NodeEnvironment = Pick<LabPlan, (typeof NODE_ENVIRONMENT_FIELDS)[number]> & PassedSettings;
 
-/** The information that a node needs to join the lab. It is stored in the cluster, readable with a bootstrap token. */
+/**
+ * The information that a node needs to join the lab. It is stored in the cluster, readable with a bootstrap
+ * token.
+ */
 export interface JoinInfo extends NodeEnvironment {
   readonly lab: string;
   readonly nameOnMachine?: string | undefined;
@@ -160,7 +183,10 @@ export interface JoinInfo extends NodeEnvironment {
 export interface JoinedLab extends JoinInfo {
   /** The URL of the lab's API as the node reaches it, `https://host:port`. */
   readonly server: string;
-  /** The VXLAN link to the lab's network. It is set if the node runs containers and is on a different machine from the lab. */
+  /**
+   * The VXLAN link to the lab's network. It is set if the node runs containers and is on a different machine
+   * from the lab.
+   */
   readonly link?: { readonly vni: number; readonly remote: string } | undefined;
 }
 
@@ -171,8 +197,8 @@ export const LESSON_NODES = ['controlplane', 'node01'] as const;
 export const KUBELET_KUBECONFIG = '/etc/kubernetes/kubelet.conf';
 
 /**
- * The maximum number of nodes. It is limited by the address space: all members share one /24 subnet, and each node needs another /24 for
- * its pods.
+ * The maximum number of nodes. It is limited by the address space: all members share one /24 subnet, and each
+ * node needs another /24 for its pods.
  */
 export const NODES_MAX = 100;
 
@@ -188,7 +214,9 @@ export function hostAddress(plan: Pick<LabPlan, 'memberCidr'>, lastByte: number)
   return `${plan.memberCidr.split('.').slice(0, 3).join('.')}.${lastByte}`;
 }
 
-/** Cached, because each node's command line depends on the other members, and there may be thousands of nodes. */
+/**
+ * Cached, because each node's command line depends on the other members, and there may be thousands of nodes.
+ */
 const byKind = oncePer((members: readonly MemberPlan[]) => Map.groupBy(members, ({ kind }) => kind));
 
 export function membersOf(plan: LabPlan, kind: MemberKind): MemberPlan[] {
@@ -215,7 +243,10 @@ export function inside(member: MemberPlan, port: string): string {
   return `${member.address ?? member.name}:${member.ports[port]}`;
 }
 
-/** Returns the API's `host:port` for users and joining nodes. The `--listen` address is preferred over loopback. */
+/**
+ * Returns the API's `host:port` for users and joining nodes. The `--listen` address is preferred over
+ * loopback.
+ */
 export function apiAddress(plan: LabPlan): string {
   const own = fromHost(plan, balancerOf(plan), 'rest');
   const [name] = plan.listen?.names ?? [];
@@ -238,7 +269,9 @@ export const EXTRA_NODES: readonly string[] = ['node-4', 'node-5'];
 
 const SMALL_LAB_NODES_MAX = 100;
 
-/** Reports whether a lab has so many nodes that its processes need other heap sizes and another startup order. */
+/**
+ * Reports whether a lab has so many nodes that its processes need other heap sizes and another startup order.
+ */
 export function isLargeLab(members: readonly MemberPlan[]): boolean {
   return (byKind(members).get('node')?.length ?? 0) > SMALL_LAB_NODES_MAX;
 }

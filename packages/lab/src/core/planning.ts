@@ -32,11 +32,19 @@ export interface LabRequest extends LabBasics, Omit<RequestSettings, keyof LabBa
   readonly apiservers: number;
   /** The settings of `node-1`, `node-2` and so on. The list may be shorter than the number of nodes. */
   readonly nodeSettings?: readonly NodeSettings[] | undefined;
-  /** Whether the control plane runs as static pods on dedicated nodes. If so, `nodes` is the number of worker nodes. */
+  /**
+   * Whether the control plane runs as static pods on dedicated nodes. If so, `nodes` is the number of worker
+   * nodes.
+   */
   readonly controlPlanePods?: boolean | undefined;
-  /** The settings of the nodes that run the control plane, in order. They replace the default label and taint. */
+  /**
+   * The settings of the nodes that run the control plane, in order. They replace the default label and taint.
+   */
   readonly controlPlaneSettings?: readonly NodeSettings[] | undefined;
-  /** Selects upstream programs, an external etcd and extra flags. If absent, an existing lab keeps its current settings. */
+  /**
+   * Selects upstream programs, an external etcd and extra flags. If absent, an existing lab keeps its current
+   * settings.
+   */
   readonly parts?: PartChoices | undefined;
   /** True for a temporary lab, which takes no well-known ports. */
   readonly isForTests?: boolean | undefined;
@@ -71,8 +79,8 @@ const PORTS: Readonly<Record<MemberKind, Readonly<Record<string, number>>>> = {
 };
 
 /**
- * The last octet of the address at which each member kind's IP range starts. The range for nodes comes last, because there may be many
- * nodes.
+ * The last octet of the address at which each member kind's IP range starts. The range for nodes comes last,
+ * because there may be many nodes.
  */
 const ADDRESS_BASE: Readonly<Record<MemberKind, number>> = {
   etcd: 10,
@@ -117,8 +125,8 @@ export function planLab(request: LabRequest, allocate: Allocator): LabPlan {
 }
 
 /**
- * Adds the requested members to a plan. PLAN-1: an existing member keeps its name, address and ports. This never changes etcd's membership,
- * which would need a Raft configuration change.
+ * Adds the requested members to a plan. PLAN-1: an existing member keeps its name, address and ports. This
+ * never changes etcd's membership, which would need a Raft configuration change.
  */
 export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocator): LabPlan {
   const isNew = plan.members.length === 0;
@@ -128,7 +136,8 @@ export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocat
     ? Array.from({ length: hosts }, (_, at) => newNodes.get(at + 1)?.name ?? `node-${at + 1}`)
     : [...controlPlaneNodes(plan)];
   const parts = request.parts ?? plan;
-  // One standby is enough for a failover, but exercises expect kubeadm's manifests on every control-plane node.
+  // One standby is enough for a failover, but exercises expect kubeadm's manifests on every control-plane
+  // node.
   const elected = plan.init === 'systemd' && hosts > 0 ? request.apiservers : Math.min(2, request.apiservers);
   const wanted: Readonly<Record<MemberKind, number>> = {
     etcd: isNew && parts.store === undefined ? request.etcd : countOf(plan, 'etcd'),
@@ -141,8 +150,8 @@ export function extendPlan(plan: LabPlan, request: LabRequest, allocate: Allocat
     node: hosts + request.nodes,
     dashboard: 1,
   };
-  // In a large lab, give nodes fixed pod CIDRs. A node is then Ready as soon as it registers, which halves its API writes. Only do this in
-  // a new lab, where no pod CIDR is in use yet.
+  // In a large lab, give nodes fixed pod CIDRs. A node is then Ready as soon as it registers, which halves
+  // its API writes. Only do this in a new lab, where no pod CIDR is in use yet.
   const fixesPodCidrs = isNew && request.nodes > NODES_MAX && request.network === undefined;
   const added = MEMBER_KINDS.flatMap((kind) => {
     const have = countOf(plan, kind);
@@ -181,7 +190,9 @@ function withWebPorts(plan: LabPlan, allocate: Allocator): LabPlan {
   return { ...plan, members };
 }
 
-/** Returns the number of nodes that run the control plane as pods, in an existing lab or else in a new one. */
+/**
+ * Returns the number of nodes that run the control plane as pods, in an existing lab or else in a new one.
+ */
 export function hostCount(
   request: Pick<LabRequest, 'controlPlanePods' | 'etcd' | 'apiservers'>,
   current: LabPlan | undefined,
@@ -201,7 +212,10 @@ export function requestedNode(
     : request.nodeSettings?.[index - hosts - 1];
 }
 
-/** Returns the settings of the nodes to add, by index. Throws a usage error if two nodes would have the same name. */
+/**
+ * Returns the settings of the nodes to add, by index. Throws a usage error if two nodes would have the same
+ * name.
+ */
 function planNodes(plan: LabPlan, request: LabRequest, hosts: number): Map<number, NodeSettings | undefined> {
   const prefix = request.nodePrefix ?? plan.nodePrefix;
   const indexes = freeIndexes(plan, 'node', hosts + request.nodes - countOf(plan, 'node'));
@@ -224,7 +238,9 @@ function planNodes(plan: LabPlan, request: LabRequest, hosts: number): Map<numbe
   return nodes;
 }
 
-/** Returns the `count` lowest unused indexes for this kind of member. The index of a removed member is reused. */
+/**
+ * Returns the `count` lowest unused indexes for this kind of member. The index of a removed member is reused.
+ */
 function freeIndexes(plan: LabPlan, kind: MemberKind, count: number): number[] {
   const taken = new Set(membersOf(plan, kind).map(({ index }) => index));
   const free: number[] = [];
@@ -284,12 +300,16 @@ export function planMember(plan: LabPlan, kind: MemberKind, index: number, alloc
 function publishedPorts(plan: LabPlan, kind: MemberKind, allocate: Allocator): Record<string, number> {
   if (kind === 'lb')
     return { rest: allocate.apiPort(), ...(hasAddon(plan, 'ingress') ? allocate.webPorts() : {}) };
-  // The image server also acts as the lab's registry, which is reachable at `localhost:PORT` from the host and from every node.
+  // The image server also acts as the lab's registry, which is reachable at `localhost:PORT` from the host
+  // and from every node.
   if (kind === 'images' && allocate.registryPort !== undefined) return { registry: allocate.registryPort() };
   return {};
 }
 
-/** Plans the dashboard as a local process on loopback. The supervisor serves the control service on the port `control`. */
+/**
+ * Plans the dashboard as a local process on loopback. The supervisor serves the control service on the port
+ * `control`.
+ */
 function planLocalDashboard(plan: LabPlan, name: string, allocate: Allocator): MemberPlan {
   const ports = { http: allocate.pagePort(), control: allocate.port(), metrics: allocate.port() };
   const address = plan.driver === 'hollow' ? '127.0.0.1' : hostAddress(plan, ADDRESS_BASE.dashboard + 1);
@@ -300,10 +320,13 @@ function countOf(plan: LabPlan, kind: MemberKind): number {
   return membersOf(plan, kind).length;
 }
 
-/** Returns a copy of the plan with a new name and with ports that are free on this machine. Members keep their names and settings. Pure. */
+/**
+ * Returns a copy of the plan with a new name and with ports that are free on this machine. Members keep their
+ * names and settings. Pure.
+ */
 export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): LabPlan {
-  // Drop machine-specific settings. A plan from a backup file must not be able to choose which programs run on this machine, or to point
-  // the lab at an external etcd.
+  // Drop machine-specific settings. A plan from a backup file must not be able to choose which programs run
+  // on this machine, or to point the lab at an external etcd.
   const { insecurePort: _, nameOnMachine: __, upstream: ___, store: ____, ...kept } = plan;
   // Drop the kind fields, so that `kubelab kind` does not delete a lab that it did not create.
   const { kindCluster: _cluster, isOnKindNetwork: _network, ...own } = kept;
@@ -325,7 +348,10 @@ export function relocatePlan(plan: LabPlan, name: string, allocate: Allocator): 
   return withTunnel({ ...moved, members: plan.members.map(move) }, allocate);
 }
 
-/** Builds a `LabRequest` with the same members and node settings as `plan`. The request is used to reserve the ports that the lab needs. */
+/**
+ * Builds a `LabRequest` with the same members and node settings as `plan`. The request is used to reserve the
+ * ports that the lab needs.
+ */
 export function requestOf(plan: LabPlan, name: string): LabRequest {
   return {
     ...plan,

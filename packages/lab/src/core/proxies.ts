@@ -1,7 +1,10 @@
 import type { LabPlan } from './plan.ts';
 import type { Proxies } from './settings.ts';
 
-/** The proxy variables in both uppercase and lowercase. Users may set either form, because different programs read different ones. */
+/**
+ * The proxy variables in both uppercase and lowercase. Users may set either form, because different programs
+ * read different ones.
+ */
 export const PROXY_VARIABLES = ['HTTP_PROXY', 'HTTPS_PROXY', 'NO_PROXY'].flatMap((name) => [
   name,
   name.toLowerCase(),
@@ -42,8 +45,8 @@ export function proxyVariables(proxies: Proxies): Record<string, string> {
 }
 
 /**
- * Returns `NO_PROXY` variables that exempt the lab's own addresses and names from the proxy set in `env`. Without them, Go programs would
- * send all traffic except loopback through that proxy.
+ * Returns `NO_PROXY` variables that exempt the lab's own addresses and names from the proxy set in `env`.
+ * Without them, Go programs would send all traffic except loopback through that proxy.
  */
 export function bypassProxy(
   plan: Pick<LabPlan, 'memberCidr' | 'clusterCidr' | 'serviceCidr' | 'clusterDomain'>,
@@ -67,8 +70,8 @@ const HOST_OF_VM = 'host.docker.internal';
 const LOOPBACK_HOST = /(?<=^|\/\/|[@=,])(?:localhost|127(?:\.\d+){3}|\[::1\])(?=$|[/,]|:\d+(?:$|[/,]))/gm;
 
 /**
- * Replaces loopback hosts with `HOST_OF_VM`, so that a container in a virtual machine can reach them. `text` is a URL, a host list or an
- * npmrc.
+ * Replaces loopback hosts with `HOST_OF_VM`, so that a container in a virtual machine can reach them. `text`
+ * is a URL, a host list or an npmrc.
  */
 export function seenFromVm(text: string): string {
   return text.replace(LOOPBACK_HOST, HOST_OF_VM);

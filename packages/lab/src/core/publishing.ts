@@ -41,7 +41,10 @@ export function tunnelPortOf(plan: LabPlan): number | undefined {
   return membersOf(plan, 'images')[0]?.published.https;
 }
 
-/** Adds the tunnel if the lab needs it. With Docker Desktop or a rootless engine, the host has no route to containers. */
+/**
+ * Adds the tunnel if the lab needs it. With Docker Desktop or a rootless engine, the host has no route to
+ * containers.
+ */
 export function withTunnel(plan: LabPlan, allocate: { port(): number }): LabPlan {
   const isNeeded = describeLab(plan).publishesPorts && publishingOf(plan) !== 'none';
   if (!isNeeded || tunnelPortOf(plan) !== undefined) return plan;

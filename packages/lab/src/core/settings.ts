@@ -15,7 +15,9 @@ export type LabIpFamily = NonNullable<SettingValues['ipFamily']>;
 export interface NodeSettings {
   /** Replaces the name `node-N`. See `node-names.ts`. */
   readonly name?: string | undefined;
-  /** A control-plane node gets the role's label. If the control plane runs as pods, they run on such nodes. */
+  /**
+   * A control-plane node gets the role's label. If the control plane runs as pods, they run on such nodes.
+   */
   readonly role?: 'control-plane' | 'worker' | undefined;
   /** Overrides the lab's `--node-cpu` and `--node-memory`. */
   readonly cpu?: string | undefined;
@@ -60,13 +62,19 @@ export interface Proxies {
 export interface RegistrySettings extends Proxies {
   /** URLs of mirrors of Docker Hub. */
   readonly mirrors?: readonly string[] | undefined;
-  /** Mirror URLs for other registries, keyed by registry host. `_default` matches any unlisted registry. Only for containerd. */
+  /**
+   * Mirror URLs for other registries, keyed by registry host. `_default` matches any unlisted registry. Only
+   * for containerd.
+   */
   readonly hostMirrors?: Readonly<Record<string, readonly string[]>> | undefined;
   /** A folder on the nodes with a `HOST/hosts.toml` for each registry. Only for containerd. */
   readonly hostsDir?: string | undefined;
   /** The `host:port` of registries that have no TLS, or whose certificate is signed by an unknown CA. */
   readonly insecure?: readonly string[] | undefined;
-  /** The `host:port` of registries and mirrors that are accessed over TLS without certificate verification. Only for containerd. */
+  /**
+   * The `host:port` of registries and mirrors that are accessed over TLS without certificate verification.
+   * Only for containerd.
+   */
   readonly unverified?: readonly string[] | undefined;
   /** PEM files of private certificate authorities. */
   readonly certificates?: readonly string[] | undefined;
@@ -100,7 +108,9 @@ export interface LabConfig extends KeptSettings, RequestSettings, KindAddons, Om
   readonly upstreamDir?: string | undefined;
   /** An address of this machine at which other machines can reach the API. */
   readonly apiAddress?: string | undefined;
-  /** The phases of kubeadm that a kind configuration skips: `addon`, `addon/coredns` or `addon/kube-proxy`. */
+  /**
+   * The phases of kubeadm that a kind configuration skips: `addon`, `addon/coredns` or `addon/kube-proxy`.
+   */
   readonly skippedPhases?: readonly string[] | undefined;
   /** The tool that the file was written for, if it is not kubelab. */
   readonly writtenFor?: 'kind' | 'k3d' | undefined;
@@ -108,7 +118,9 @@ export interface LabConfig extends KeptSettings, RequestSettings, KindAddons, Om
   readonly pathsFrom?: string | undefined;
   /** The ports that kind would publish on all interfaces, but kubelab publishes only on loopback. */
   readonly loopbackPorts?: readonly NodePort[] | undefined;
-  /** The URLs in a kind configuration file that probably point to a container on the Docker network `kind`. */
+  /**
+   * The URLs in a kind configuration file that probably point to a container on the Docker network `kind`.
+   */
   readonly containerUrls?: readonly string[] | undefined;
   /** Messages that do not stop the command, such as about a setting that cannot matter in a lab. */
   readonly notices: readonly string[];

@@ -3,8 +3,9 @@ import { type LabPlan, membersOf, type Timings } from './plan.ts';
 /** The timings of a lab. Values are in seconds unless the name says otherwise. */
 export interface Clocks {
   /**
-   * etcd's heartbeat interval. A lab can use a longer interval than usual, because etcd members detect a dead peer when its connection
-   * breaks. The longer interval halves the work that etcd does when idle. etcd requires at least five heartbeats per election timeout.
+   * etcd's heartbeat interval. A lab can use a longer interval than usual, because etcd members detect a dead
+   * peer when its connection breaks. The longer interval halves the work that etcd does when idle. etcd
+   * requires at least five heartbeats per election timeout.
    */
   readonly storeHeartbeatMs: number;
   readonly storeElectionMs: number;
@@ -18,15 +19,21 @@ export interface Clocks {
   readonly nodeStartupGraceMs: number;
   /** How long a pod stays on an unreachable node. */
   readonly unreachableToleration: number;
-  /** How long a pod stays on a node that reports itself as not ready. The delay allows for a container engine that is still starting. */
+  /**
+   * How long a pod stays on a node that reports itself as not ready. The delay allows for a container engine
+   * that is still starting.
+   */
   readonly notReadyToleration: number;
-  /** Eviction slows down when at least this fraction of the nodes is unhealthy, provided that more than two nodes are unhealthy. */
+  /**
+   * Eviction slows down when at least this fraction of the nodes is unhealthy, provided that more than two
+   * nodes are unhealthy.
+   */
   readonly unhealthyZoneThreshold: number;
   /** The number of nodes per second whose pods are evicted. */
   readonly nodeEvictionRate: number;
   /**
-   * The slower eviction rate, used in unhealthy zones with more than `largeClusterSizeThreshold` nodes. In smaller unhealthy zones,
-   * eviction stops.
+   * The slower eviction rate, used in unhealthy zones with more than `largeClusterSizeThreshold` nodes. In
+   * smaller unhealthy zones, eviction stops.
    */
   readonly secondaryNodeEvictionRate: number;
   readonly largeClusterSizeThreshold: number;
@@ -67,19 +74,22 @@ const CLOCKS: Readonly<Record<Exclude<Timings, 'light' | 'repair'>, Clocks>> = {
   },
 };
 
-/** The target rate of Lease renewals across all nodes. Each renewal is a write to etcd, so nodes in a larger lab renew less often. */
+/**
+ * The target rate of Lease renewals across all nodes. Each renewal is a write to etcd, so nodes in a larger
+ * lab renew less often.
+ */
 const RENEWALS_PER_SECOND = 100;
 /**
- * The maximum factor by which node timings are slowed down, for each thousand nodes. With a larger factor, detecting one
- * of 1,000 nodes as dead would take nearly half a minute.
+ * The maximum factor by which node timings are slowed down, for each thousand nodes. With a larger factor,
+ * detecting one of 1,000 nodes as dead would take nearly half a minute.
  */
 const SLOWDOWN_MAX = 7;
 
 const LIGHT_SLOWDOWN = 5;
 
 /**
- * The timings for repairing nodes. A node stays Ready while its kubelet restarts, but a learner need not wait long for it to become
- * NotReady. Its pods then stay as long as upstream's.
+ * The timings for repairing nodes. A node stays Ready while its kubelet restarts, but a learner need not wait
+ * long for it to become NotReady. Its pods then stay as long as upstream's.
  */
 function repairClocks(): Clocks {
   const { unreachableToleration, notReadyToleration } = CLOCKS.kubernetes;
@@ -93,8 +103,8 @@ export function clocksOf(timings: Timings): Clocks {
 
 /** Returns a lab's timings. They are slowed down if the lab has more than 100 nodes. */
 export function clocksOfLab(plan: LabPlan): Clocks {
-  // If etcd has a single member, slow down its heartbeat. The member has no peers, and its heartbeat timer would cause most of the CPU
-  // wake-ups in a light lab.
+  // If etcd has a single member, slow down its heartbeat. The member has no peers, and its heartbeat timer
+  // would cause most of the CPU wake-ups in a light lab.
   if (plan.timings === 'light' && membersOf(plan, 'etcd').length === 1)
     return { ...clocksOf('light'), storeHeartbeatMs: 1000, storeElectionMs: 5000 };
 
@@ -108,7 +118,8 @@ function withSlowerNodes(slowdown: number): Clocks {
   const clocks = CLOCKS.lab;
   return {
     ...clocks,
-    // Use upstream's longer timeouts, so that a busy leader keeps its Lease. A new leader would have to list all objects again.
+    // Use upstream's longer timeouts, so that a busy leader keeps its Lease. A new leader would have to list
+    // all objects again.
     leaderElection: CLOCKS.kubernetes.leaderElection,
     nodeLease: clocks.nodeLease * slowdown,
     nodeStatusUpdate: clocks.nodeStatusUpdate * slowdown,

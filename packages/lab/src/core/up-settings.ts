@@ -1,7 +1,7 @@
 /**
  * The settings of `kubelab up`. The table `SETTINGS` determines the flags of `up`, the keys of the
- * configuration file, the fields of the plan, and the flags that carry a setting to its component. A single value
- * only needs an entry. The package's README lists what a compound setting needs. Pure.
+ * configuration file, the fields of the plan, and the flags that carry a setting to its component. A single
+ * value only needs an entry. The package's README lists what a compound setting needs. Pure.
  */
 import { IPVS_SCHEDULERS, PROXY_MODES } from '@kubelab/kube-proxy/mode-names';
 
@@ -11,13 +11,19 @@ export interface Setting {
   readonly key?: string;
   /** The default is `string`. */
   readonly type?: 'number' | 'boolean' | 'duration' | 'list';
-  /** The valid values: one of `values`, an integer or milliseconds in `range`, or a Kubernetes quantity of at least `minimum`. */
+  /**
+   * The valid values: one of `values`, an integer or milliseconds in `range`, or a Kubernetes quantity of at
+   * least `minimum`.
+   */
   readonly values?: readonly string[];
   readonly range?: readonly [number, number];
   readonly minimum?: string;
   /** Replaces the standard hint for an invalid value. */
   readonly hint?: string;
-  /** If there is none, the driver or the component chooses. A plan stores no default, so changing one also affects existing labs. */
+  /**
+   * If there is none, the driver or the component chooses. A plan stores no default, so changing one also
+   * affects existing labs.
+   */
   readonly default?: string | number | boolean;
   /**
    * What `up` does with a new value for an existing lab. It is `rejected`, used for members that `up` `adds`,
@@ -27,25 +33,37 @@ export interface Setting {
   /** Replaces the standard error for a rejected change. `value` is the lab's current value. */
   readonly rejection?: (lab: string, value: string) => readonly [message: string, hint?: string];
   readonly description?: string;
-  /** The component that gets the value, and its flag. A node passes it on to the kubelet or kube-proxy, under the same name. */
+  /**
+   * The component that gets the value, and its flag. A node passes it on to the kubelet or kube-proxy, under
+   * the same name.
+   */
   readonly passTo?: { readonly component: Component; readonly flag: string; readonly description?: string };
   /** True if nodes that join the lab do not get the setting. */
   readonly skipsJoinedNodes?: true;
   /** True if the plan has no field for the setting, because its members show the value. */
   readonly hasNoField?: true;
-  /** True if the setting is not a single value, so that `cli/src/up` has its own code to read it and to merge the flag with the file. */
+  /**
+   * True if the setting is not a single value, so that `cli/src/up` has its own code to read it and to merge
+   * the flag with the file.
+   */
   readonly isCompound?: true;
 }
 
 export type Component = 'etcd' | 'apiserver' | 'scheduler' | 'controller-manager' | 'kubelet' | 'kube-proxy';
 
-/** The maximum number of hollow nodes. It is higher than `NODES_MAX`, because hollow nodes share processes and need no addresses. */
+/**
+ * The maximum number of hollow nodes. It is higher than `NODES_MAX`, because hollow nodes share processes and
+ * need no addresses.
+ */
 export const HOLLOW_NODES_MAX = 5000;
 export const CONTROL_PLANE_MAX = 9;
 export const DRIVER_NAMES = ['docker', 'netns', 'hollow'] as const;
 export const IP_FAMILIES = ['ipv4', 'ipv6', 'dual'] as const;
 
-/** Declares a setting that chooses the programs of the control plane. `choose-parts.ts` in `cli` rejects the changes that cannot work. */
+/**
+ * Declares a setting that chooses the programs of the control plane. `choose-parts.ts` in `cli` rejects the
+ * changes that cannot work.
+ */
 const partSetting = <const F extends string>(flag: F, key: string, description: string) =>
   ({ flag, key, onChange: 'restarts', isCompound: true, description }) as const;
 
@@ -349,7 +367,9 @@ export type SettingValues = {
 };
 export type PlanSettings = Omit<SettingValues, NamesOf<{ hasNoField: true }>>;
 export type PassedSettings = Pick<SettingValues, NamesOf<{ passTo: object }>>;
-/** Like `Partial`, but a field that is present is not undefined, so that spreading the object erases nothing. */
+/**
+ * Like `Partial`, but a field that is present is not undefined, so that spreading the object erases nothing.
+ */
 export type Defined<T> = { [K in keyof T]?: NonNullable<T[K]> };
 
 export const SETTING_LIST = Object.entries(SETTINGS).map(
@@ -359,7 +379,10 @@ export const SETTING_LIST = Object.entries(SETTINGS).map(
 /** Reports whether `up` writes a new value of the setting into the plan of an existing lab. */
 export const isChangeable = ({ onChange }: Setting) => onChange === 'stored' || onChange === 'restarts';
 
-/** Copies the selected settings from a plan, a request or a configuration, and leaves out those that are undefined. */
+/**
+ * Copies the selected settings from a plan, a request or a configuration, and leaves out those that are
+ * undefined.
+ */
 export function pickSettings<T extends object>(
   source: T,
   select: (setting: Setting, value: unknown) => boolean,

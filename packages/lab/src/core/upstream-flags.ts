@@ -10,7 +10,8 @@ const ONLY_OURS: ReadonlySet<string> = new Set([
   'leader-elect-identity',
   // `upstreamFlags` always adds this flag to upstream's controller manager.
   'use-service-account-credentials',
-  // Upstream's programs accept only one address in `--master`. Without the flag, they use the load balancer's address from the kubeconfig.
+  // Upstream's programs accept only one address in `--master`. Without the flag, they use the load balancer's
+  // address from the kubeconfig.
   'master',
   // The controllers that use the following flags run in a separate kubelab process, `addons-1`.
   'cluster-dns-ip',
@@ -24,8 +25,9 @@ const ONLY_OURS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Derives the flags of an upstream program from those of the kubelab component that it replaces. The added flags turn on what kubelab does
- * by default and what kubeadm configures. Addresses do not change (UP-1). Pure.
+ * Derives the flags of an upstream program from those of the kubelab component that it replaces. The added
+ * flags turn on what kubelab does by default and what kubeadm configures. Addresses do not change (UP-1).
+ * Pure.
  */
 export function upstreamFlags(
   plan: LabPlan,
@@ -51,12 +53,13 @@ export function upstreamFlags(
       '--requestheader-username-headers=X-Remote-User',
       '--requestheader-group-headers=X-Remote-Group',
       '--requestheader-extra-headers-prefix=X-Remote-Extra-',
-      // The API server does not run on a node and cannot reach ClusterIPs, so it calls webhooks at their pod IPs.
+      // The API server does not run on a node and cannot reach ClusterIPs, so it calls webhooks at their pod
+      // IPs.
       '--enable-aggregator-routing=true',
       // Without this flag, open watches delay the shutdown by a minute.
       '--shutdown-watch-termination-grace-period=1s',
-      // Without a member network, the API server has a loopback address, which is not valid in the Endpoints of the `kubernetes` Service.
-      // Turn off the endpoint reconciler in that case.
+      // Without a member network, the API server has a loopback address, which is not valid in the Endpoints
+      // of the `kubernetes` Service. Turn off the endpoint reconciler in that case.
       ...(describeLab(plan).hasMemberNetwork ? [] : ['--endpoint-reconciler-type=none']),
     ],
     scheduler: delegating,
@@ -69,7 +72,8 @@ export function upstreamFlags(
       '--kube-api-qps=500',
       '--kube-api-burst=500',
       '--allocate-node-cidrs=true',
-      // kube-controller-manager creates this folder if it is missing. Override the default path, which is in a system folder on the host.
+      // kube-controller-manager creates this folder if it is missing. Override the default path, which is in
+      // a system folder on the host.
       `--flex-volume-plugin-dir=${data}/volume-plugins`,
     ],
   };

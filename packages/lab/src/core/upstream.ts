@@ -23,10 +23,16 @@ export interface OutsideStore {
 /** Extra flags that the user sets for each kind of member. A repeated flag has one value per line. */
 export type PartArgs = Readonly<Partial<Record<Part, Readonly<Record<string, string>>>>>;
 
-/** The host paths to mount into each control plane component. They provide the files that the component's extra flags refer to. */
+/**
+ * The host paths to mount into each control plane component. They provide the files that the component's
+ * extra flags refer to.
+ */
 export type PartMounts = Readonly<Partial<Record<Part, readonly NodeMount[]>>>;
 
-/** Which control plane components run upstream's programs, and their extra flags. A default lab has none of these fields. */
+/**
+ * Which control plane components run upstream's programs, and their extra flags. A default lab has none of
+ * these fields.
+ */
 export interface PartChoices {
   /** The path of each upstream program. */
   readonly upstream?: Readonly<Partial<Record<Part, string>>> | undefined;
@@ -40,7 +46,10 @@ export function isPart(kind: string): kind is Part {
   return (PARTS as readonly string[]).includes(kind);
 }
 
-/** Returns the path of the upstream program for members of this kind, or undefined if they run kubelab's implementation. */
+/**
+ * Returns the path of the upstream program for members of this kind, or undefined if they run kubelab's
+ * implementation.
+ */
 export function upstreamProgram({ upstream }: PartChoices, kind: string): string | undefined {
   return isPart(kind) ? upstream?.[kind] : undefined;
 }
@@ -64,12 +73,18 @@ export function readParts(words: readonly string[], where: string): Part[] {
   return PARTS.filter((part) => parts.includes(part));
 }
 
-/** Returns the error message for a feature that the upstream program lacks. `what` is appended after "only kubelab's own". */
+/**
+ * Returns the error message for a feature that the upstream program lacks. `what` is appended after "only
+ * kubelab's own".
+ */
 export function onlyOwnPart(plan: { readonly name: string }, part: Part, what: string): string {
   return `lab "${plan.name}" runs upstream's ${PROGRAM_NAMES[part]}, and only kubelab's own ${what}`;
 }
 
-/** Flags that members need in order to reach each other. Overriding them would break the lab, or expose it to other machines. */
+/**
+ * Flags that members need in order to reach each other. Overriding them would break the lab, or expose it to
+ * other machines.
+ */
 const SERVING = ['bind-address', 'secure-port'];
 const SET_BY_LAB: Readonly<Record<Part, readonly string[]>> = {
   etcd: [
@@ -88,8 +103,8 @@ const SET_BY_LAB: Readonly<Record<Part, readonly string[]>> = {
 };
 
 export function isSetByLab(part: Part, flag: string): boolean {
-  // Normalize the name first: upstream's programs treat an underscore in a flag name as a hyphen, and etcd accepts one or two leading
-  // dashes.
+  // Normalize the name first: upstream's programs treat an underscore in a flag name as a hyphen, and etcd
+  // accepts one or two leading dashes.
   return SET_BY_LAB[part].includes(flag.replaceAll('_', '-').replace(/^-+/, ''));
 }
 
@@ -99,8 +114,8 @@ export function repeated(earlier: string | undefined, value: string): string {
 }
 
 /**
- * Adds the user's flags to a command line, replacing existing flags of the same name. The exception is `--enable-admission-plugins`, where
- * the user's plugins are added to the lab's.
+ * Adds the user's flags to a command line, replacing existing flags of the same name. The exception is
+ * `--enable-admission-plugins`, where the user's plugins are added to the lab's.
  */
 export function withArgs(words: readonly string[], args: Readonly<Record<string, string>> = {}): string[] {
   const isReplaced = (name: string) => Object.hasOwn(args, name) && name !== 'enable-admission-plugins';

@@ -9,7 +9,10 @@ import { lastError } from '../core/last-error.ts';
 /** The image build loads this file before any package is installed, so it cannot import the shared helper. */
 const harmless = (_reason: string) => () => undefined;
 
-/** The root of the source checkout. It does not exist in a published package, which ships with prebuilt bundles. */
+/**
+ * The root of the source checkout. It does not exist in a published package, which ships with prebuilt
+ * bundles.
+ */
 const CHECKOUT = resolve(import.meta.dirname, '../../../..');
 const BUNDLER = join(CHECKOUT, 'scripts/package/members.ts');
 const BUNDLES = join(CHECKOUT, '.cache/members');
@@ -23,10 +26,14 @@ const SOURCES = [
 /** Some file systems round file timestamps down by up to this much. */
 const FILE_TIME_MS = 2000;
 
-/** Rebuilds the bundles that lab members run from, if the checkout's sources have changed since the last build. */
+/**
+ * Rebuilds the bundles that lab members run from, if the checkout's sources have changed since the last
+ * build.
+ */
 export async function bundleMembers(): Promise<void> {
   if (process.env['KUBELAB_SOURCES'] !== undefined || !existsSync(BUNDLER)) return;
-  // If this process runs from the bundle, the `kubelab` script has already checked the bundles, or marked them as edited.
+  // If this process runs from the bundle, the `kubelab` script has already checked the bundles, or marked
+  // them as edited.
   if (process.argv[1] === join(BUNDLES, 'current/kubelab.js')) return;
   const before = new Date(Date.now() - FILE_TIME_MS);
   const hash = sourcesHash();
@@ -36,8 +43,8 @@ export async function bundleMembers(): Promise<void> {
 }
 
 /**
- * Writes a marker file next to the bundles. It contains the checkout's path, and its timestamp records when the bundles were last known to
- * be up to date.
+ * Writes a marker file next to the bundles. It contains the checkout's path, and its timestamp records when
+ * the bundles were last known to be up to date.
  */
 async function markChecked(hash: string, time: Date): Promise<void> {
   await rm(join(BUNDLES, hash, 'edited'), { force: true });
@@ -59,7 +66,8 @@ async function runBundler(hash: string): Promise<void> {
   } catch (error) {
     // Fall back to running from source. Child processes inherit this variable, so they do the same.
     //
-    // Bundling can fail if the checkout is read-only, or if npm did not install the bundler because NODE_ENV was `production`.
+    // Bundling can fail if the checkout is read-only, or if npm did not install the bundler because NODE_ENV
+    // was `production`.
     process.env['KUBELAB_SOURCES'] = '1';
     await markEdited();
     const { stderr = '' } = error as { readonly stderr?: string };

@@ -36,7 +36,9 @@ export async function setDebugRequest(request: DebugRequest | undefined): Promis
   else await writeFile(file, JSON.stringify(request));
 }
 
-/** Returns a value that changes whenever a new process would load other code than one that started earlier. */
+/**
+ * Returns a value that changes whenever a new process would load other code than one that started earlier.
+ */
 export function codeVersion(): string {
   if (CHECKOUT === undefined) return '';
   const current = join(CHECKOUT, CURRENT);

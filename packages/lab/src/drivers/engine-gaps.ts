@@ -1,6 +1,6 @@
 /**
- * Finds the kernel features that would be missing on nodes of the `docker` driver. For cgroup controllers, it relies on what Docker
- * reports.
+ * Finds the kernel features that would be missing on nodes of the `docker` driver. For cgroup controllers, it
+ * relies on what Docker reports.
  */
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
@@ -11,7 +11,8 @@ import type { Engine, Obstacle } from './docker/core/engine.ts';
 export function engineGaps(engine: Engine): Gap[] {
   if (engine.state !== 'running') return [];
   return [
-    // Skip these checks for podman, because its Docker API does not reliably report which cgroup controllers are available.
+    // Skip these checks for podman, because its Docker API does not reliably report which cgroup controllers
+    // are available.
     ...(engine.info.CpuCfsQuota === false && engine.isPodman !== true ? [controllerGap('cpu')] : []),
     ...(engine.info.MemoryLimit === false && engine.isPodman !== true ? [controllerGap('memory')] : []),
     ...(engine.isHere && !existsSync('/proc/sys/net/bridge/bridge-nf-call-iptables') ? [BRIDGE_GAP] : []),
@@ -19,8 +20,8 @@ export function engineGaps(engine: Engine): Gap[] {
 }
 
 /**
- * Detects a container engine that runs in a threaded cgroup. Such an engine cannot start containers with resource settings, which nodes and
- * pods require.
+ * Detects a container engine that runs in a threaded cgroup. Such an engine cannot start containers with
+ * resource settings, which nodes and pods require.
  */
 export async function threadedObstacle(engine: Engine): Promise<Obstacle | undefined> {
   if (engine.state !== 'running' || !engine.isHere || engine.info.CgroupVersion !== '2') return undefined;

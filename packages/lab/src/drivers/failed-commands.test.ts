@@ -69,7 +69,10 @@ test("another lab's namespaces are kept if their processes cannot be listed", as
   assert.doesNotMatch(readFileSync(join(path, 'calls'), 'utf8'), /delete/);
 });
 
-/** Simulates an engine with the objects of two labs named "lab", which are stored in the folders `own` and `other`. */
+/**
+ * Simulates an engine with the objects of two labs named "lab", which are stored in the folders `own` and
+ * `other`.
+ */
 function twoLabs(t: TestContext) {
   const path = onlyPrograms(t, {
     docker: `case "$*" in inspect*|*kubelab.helper=*) ;; ps*|*' ls '*) cat objects;; *) echo "$*" >>removed;; esac`,

@@ -6,12 +6,14 @@ import { NOT_RUNNING } from './docker/engine.ts';
 import type { OpenLab } from './driver.ts';
 
 /**
- * Flushes the lab's files to disk, so that a power failure does not leave empty files. This syncs whole file systems, because container
- * engines do not sync the image layers that they unpack. After a power failure, an engine would keep using layers with empty files.
+ * Flushes the lab's files to disk, so that a power failure does not leave empty files. This syncs whole file
+ * systems, because container engines do not sync the image layers that they unpack. After a power failure, an
+ * engine would keep using layers with empty files.
  */
 export async function flushLab(lab: OpenLab): Promise<void> {
   const { hasContainers, keepsDataInVolumes } = describeLab(lab.plan);
-  // Skip labs without containers. They have no image layers to lose, and flushing would slow down the many tests that create such labs.
+  // Skip labs without containers. They have no image layers to lose, and flushing would slow down the many
+  // tests that create such labs.
   if (!hasContainers) return;
   await syncFileSystem(lab.folder.path);
   if (!keepsDataInVolumes) return;

@@ -15,7 +15,10 @@ const ADD = routeScript([RANGE], {
   gateway: '172.18.0.1',
 });
 
-/** Runs the steps in a new network namespace with the interfaces `lab` and `vpn`. Returns the routes that cover `range`. */
+/**
+ * Runs the steps in a new network namespace with the interfaces `lab` and `vpn`. Returns the routes that
+ * cover `range`.
+ */
 function routesAfter(steps: readonly string[], range = RANGE): string {
   const script = `ip link add lab type veth peer name vpn
     ip address add 172.18.0.1/16 dev lab; ip link set lab up; ip link set vpn up

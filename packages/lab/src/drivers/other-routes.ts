@@ -7,8 +7,8 @@
 export const ROUTE_METRIC = 10_000;
 
 /**
- * Matches the lines of `ip route` for a prefix of at least 7 bits. Shorter ones stand for a default route, like
- * the two halves that a full-tunnel VPN adds. Both patterns are also valid for `grep -E`.
+ * Matches the lines of `ip route` for a prefix of at least 7 bits. Shorter ones stand for a default route,
+ * like the two halves that a full-tunnel VPN adds. Both patterns are also valid for `grep -E`.
  */
 const TO_NETWORK = '^[0-9a-f.:]+/([7-9]|[0-9]{2,3}) ';
 const OF_LAB = ' metric [0-9]{5}';
@@ -31,8 +31,8 @@ export function hasLabRoute(listed: string): boolean {
 }
 
 /**
- * Returns a script for `sh -e` that runs `command` to add the lab's route to `cidr`. If another route covers that
- * range, the script prints that route and removes the lab's.
+ * Returns a script for `sh -e` that runs `command` to add the lab's route to `cidr`. If another route covers
+ * that range, the script prints that route and removes the lab's.
  */
 export function unlessCovered(cidr: string, metric: number, command: string): string {
   return `routes=$(${coveringRoutesCommand(cidr).join(' ')})

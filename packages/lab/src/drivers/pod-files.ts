@@ -25,8 +25,8 @@ export interface PodProgram {
   readonly node: string;
   readonly variables?: Readonly<Record<string, string>>;
   /**
-   * Returns the command that runs `kubelab <words>` with the Node.js executable at the path `node`. That path is also available in the
-   * `KUBELAB_NODE` environment variable.
+   * Returns the command that runs `kubelab <words>` with the Node.js executable at the path `node`. That path
+   * is also available in the `KUBELAB_NODE` environment variable.
    */
   command(words: readonly string[], node: string): string[];
 }
@@ -59,9 +59,10 @@ export async function podFiles(lab: DriverLab, member: MemberPlan, program: PodP
 }
 
 /**
- * Writes a launcher script that is named after the upstream program, such as `kube-apiserver`, but starts kubelab's component. The script
- * runs Node.js through a symlink of the same name, so that `ps` shows that name to administrators and to lab drivers. The link is created
- * in the pod, because a virtual machine may reject absolute links in a folder that it shares with the host.
+ * Writes a launcher script that is named after the upstream program, such as `kube-apiserver`, but starts
+ * kubelab's component. The script runs Node.js through a symlink of the same name, so that `ps` shows that
+ * name to administrators and to lab drivers. The link is created in the pod, because a virtual machine may
+ * reject absolute links in a folder that it shares with the host.
  */
 async function writeLauncher(
   { folder }: DriverLab,
@@ -87,7 +88,10 @@ async function writeLauncher(
   await writeFile(join(config, 'bin', name), `${lines.join('\n')}\n`, { mode: 0o755 });
 }
 
-/** Rewrites one of the lab's kubeconfigs with kubeadm's names, and optionally with another server URL or other credentials. */
+/**
+ * Rewrites one of the lab's kubeconfigs with kubeadm's names, and optionally with another server URL or other
+ * credentials.
+ */
 export function kubeadmKubeconfig(text: string, other: { server?: string; user?: object }): Promise<string> {
   const { clusters, users } = JSON.parse(text) as {
     clusters: [{ cluster: { server: string } }];
@@ -105,7 +109,10 @@ export function kubeadmKubeconfig(text: string, other: { server?: string; user?:
   });
 }
 
-/** Formats an object as YAML in kubeadm's style. The YAML library is imported lazily, because most labs have no static pods. */
+/**
+ * Formats an object as YAML in kubeadm's style. The YAML library is imported lazily, because most labs have
+ * no static pods.
+ */
 async function yamlText(value: object): Promise<string> {
   const { yaml } = await import('@kubelab/api/yaml');
   const style = { indentSeq: false, lineWidth: 0, sortMapEntries: true, aliasDuplicateObjects: false };

@@ -21,7 +21,10 @@ import type { Driver, DriverLab, MemberState, MemberStatus } from './driver.ts';
 import { type DebugRequest, setDebugRequest } from './edited-code.ts';
 import { askSupervisor, type SupervisorRequest } from './supervisor-protocol.ts';
 
-/** The timeout is long to allow for busy machines. If the supervisor fails, it exits, and that is noticed immediately. */
+/**
+ * The timeout is long to allow for busy machines. If the supervisor fails, it exits, and that is noticed
+ * immediately.
+ */
 const SUPERVISOR_START_MS = 60_000;
 const SUPERVISOR_RECORD = 'members/supervisor.json';
 const LAST_BYTES = 32 << 10;
@@ -33,7 +36,10 @@ const STATES: Readonly<Record<KeptState, MemberState>> = {
   down: 'down',
 };
 
-/** The base class of the `netns` and `hollow` drivers, whose members are child processes of the lab's supervisor. */
+/**
+ * The base class of the `netns` and `hollow` drivers, whose members are child processes of the lab's
+ * supervisor.
+ */
 export abstract class ProcessDriver implements Driver {
   abstract prepare(lab: DriverLab, tell: (line: string) => void): Promise<void>;
   abstract dockerCommand(
@@ -89,8 +95,9 @@ export abstract class ProcessDriver implements Driver {
   }
 
   /**
-   * Simulates a network partition. Local processes share the host's network, so a marker file tells the member to close its connections and
-   * open no new ones. The member also checks for the file at startup, so it stays cut off after a restart.
+   * Simulates a network partition. Local processes share the host's network, so a marker file tells the
+   * member to close its connections and open no new ones. The member also checks for the file at startup, so
+   * it stays cut off after a restart.
    */
   async cut(lab: DriverLab, member: MemberPlan): Promise<void> {
     if (isPart(member.kind) && isUpstream(lab.plan, member.kind))
@@ -140,7 +147,10 @@ export abstract class ProcessDriver implements Driver {
     while (await isSupervised(lab)) await delay(20);
   }
 
-  /** Kills members that were left behind by a dead supervisor. They still hold their ports, and nothing would restart them. */
+  /**
+   * Kills members that were left behind by a dead supervisor. They still hold their ports, and nothing would
+   * restart them.
+   */
   async clearLeftovers(lab: DriverLab): Promise<void> {
     if (!(await awaitSupervisor(lab))) await endLeftovers(lab.folder.path);
   }
@@ -151,13 +161,19 @@ export abstract class ProcessDriver implements Driver {
     return Promise.resolve(follow ? ['tail', '-n', '100', '-F', log] : ['cat', ...rotated, log]);
   }
 
-  /** Returns a command line that runs kubelab on the node. It uses the host's own kubelab, because the node can see the host's files. */
+  /**
+   * Returns a command line that runs kubelab on the node. It uses the host's own kubelab, because the node
+   * can see the host's files.
+   */
   kubelabOnNode(lab: DriverLab, node: MemberPlan, words: readonly string[]): Promise<readonly string[]> {
     const { command, args } = kubelabCommand(words);
     return this.shellCommand(lab, node, [command, ...args]);
   }
 
-  /** Runs the command on the host, in the member's data folder. The `netns` driver handles its nodes differently. */
+  /**
+   * Runs the command on the host, in the member's data folder. The `netns` driver handles its nodes
+   * differently.
+   */
   shellCommand(lab: DriverLab, { name }: MemberPlan, args: readonly string[]): Promise<readonly string[]> {
     return Promise.resolve(['sh', '-c', 'cd "$0" && exec env "$@"', lab.folder.data(name), ...args]);
   }
@@ -186,7 +202,8 @@ export abstract class ProcessDriver implements Driver {
   }
 
   async volumePlaces(lab: DriverLab): Promise<Place[]> {
-    // Operating systems other than Linux lack GNU tar and find. A lab there only has hollow nodes, whose pods write no files.
+    // Operating systems other than Linux lack GNU tar and find. A lab there only has hollow nodes, whose pods
+    // write no files.
     if (process.platform !== 'linux') return [];
     const { folder, plan } = lab;
     const isEmpty = async (path: string, except: readonly string[] = []) =>
@@ -242,8 +259,8 @@ async function isSupervised({ folder }: DriverLab): Promise<boolean> {
 }
 
 /**
- * Reports whether the lab has a supervisor. One that an interrupted command has started may not listen yet, so
- * this waits for it. If it never does, it is killed, because nothing could stop it later.
+ * Reports whether the lab has a supervisor. One that an interrupted command has started may not listen yet,
+ * so this waits for it. If it never does, it is killed, because nothing could stop it later.
  */
 async function awaitSupervisor(lab: DriverLab): Promise<boolean> {
   const { path } = lab.folder;

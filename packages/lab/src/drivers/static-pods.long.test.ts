@@ -159,7 +159,8 @@ test("admin certificates have kubeadm's groups, and serving certificates include
     'CN=kubernetes-super-admin',
     'O=system:masters',
   ]);
-  // The lab's kubeconfig uses `system:masters`, so that kubelab's own commands still work after a user has broken authorization.
+  // The lab's kubeconfig uses `system:masters`, so that kubelab's own commands still work after a user has
+  // broken authorization.
   assert.deepEqual(subjectOf(await readFile(lab.folder.kubeconfig, 'utf8')), [
     'CN=kubernetes-admin',
     'O=system:masters',

@@ -1,4 +1,7 @@
-/** The files of members that run as static pods. They are stored in a folder that the node mounts as `/etc/kubernetes`. */
+/**
+ * The files of members that run as static pods. They are stored in a folder that the node mounts as
+ * `/etc/kubernetes`.
+ */
 import { createHash } from 'node:crypto';
 import { appendFile, lstat, mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
@@ -19,8 +22,8 @@ const MANIFESTS = 'manifests';
 export const SYSTEM_FOLDERS = ['/usr', '/lib', '/lib64', '/bin', '/etc/ssl'];
 
 /**
- * Adds the images of the add-ons to the lab's image store. Nodes fetch them from the image server, because there may be
- * no registry.
+ * Adds the images of the add-ons to the lab's image store. Nodes fetch them from the image server, because
+ * there may be no registry.
  */
 export async function prepareHosts({ plan, folder }: DriverLab): Promise<void> {
   for (const name of plan.addonPods ?? [])
@@ -32,7 +35,10 @@ export function nodeConfigFolder(lab: DriverLab, node: string): string {
   return join(lab.folder.data(node), 'etc/kubernetes');
 }
 
-/** Wraps a command so that it runs inside a node. This is needed if a running node does not see file changes made from the host. */
+/**
+ * Wraps a command so that it runs inside a node. This is needed if a running node does not see file changes
+ * made from the host.
+ */
 export type OnNode = (words: readonly string[]) => readonly string[];
 
 /** The generated files of a static pod. */
@@ -43,9 +49,10 @@ export interface PodFiles {
 }
 
 /**
- * Starts a member by writing its static pod manifest to the folder that the kubelet watches. Writes missing and outdated files, but keeps
- * files that the user has edited. A file counts as edited if it matches no version that kubelab has generated. The digests of all versions
- * are recorded, because a reset may restore an older one.
+ * Starts a member by writing its static pod manifest to the folder that the kubelet watches. Writes missing
+ * and outdated files, but keeps files that the user has edited. A file counts as edited if it matches no
+ * version that kubelab has generated. The digests of all versions are recorded, because a reset may restore
+ * an older one.
  */
 export async function placePodFiles(
   lab: DriverLab,
@@ -75,8 +82,8 @@ export async function placePodFiles(
       await place(file, text, file.endsWith('.crt') ? 0o644 : 0o600);
   const name = manifestFile(lab.plan, member);
   if ((await node.read(`${MANIFESTS}/${name}`)) === undefined) await node.move(name, `${MANIFESTS}/${name}`);
-  // Make the manifest world-readable, so that the host's user can still read it after root has edited it on the node. Editors preserve the
-  // mode.
+  // Make the manifest world-readable, so that the host's user can still read it after root has edited it on
+  // the node. Editors preserve the mode.
   await place(`${MANIFESTS}/${name}`, manifest, 0o644);
   await rm(node.stopMark, { force: true });
 }
@@ -100,7 +107,10 @@ export function digestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex');
 }
 
-/** Moves the manifest out of the folder that the kubelet watches, as an administrator would, so that the kubelet stops the pod. */
+/**
+ * Moves the manifest out of the folder that the kubelet watches, as an administrator would, so that the
+ * kubelet stops the pod.
+ */
 export async function moveManifestAway(lab: DriverLab, member: MemberPlan, onNode?: OnNode): Promise<void> {
   const name = manifestFile(lab.plan, member);
   const node = new NodeConfig(lab, member, onNode);
@@ -109,7 +119,10 @@ export async function moveManifestAway(lab: DriverLab, member: MemberPlan, onNod
   await node.move(`${MANIFESTS}/${name}`, name);
 }
 
-/** Returns the members whose static pod manifests were moved or deleted on the node by the user, rather than by `moveManifestAway`. */
+/**
+ * Returns the members whose static pod manifests were moved or deleted on the node by the user, rather than
+ * by `moveManifestAway`.
+ */
 export async function withoutManifests(lab: DriverLab): Promise<MemberPlan[]> {
   const found: MemberPlan[] = [];
   for (const member of lab.plan.members.filter(({ host }) => host !== undefined)) {
@@ -120,9 +133,14 @@ export async function withoutManifests(lab: DriverLab): Promise<MemberPlan[]> {
   return found;
 }
 
-/** The `/etc/kubernetes` folder of a member's node. The node's root user can create symlinks in it, which the host must not follow. */
+/**
+ * The `/etc/kubernetes` folder of a member's node. The node's root user can create symlinks in it, which the
+ * host must not follow.
+ */
 export class NodeConfig {
-  /** A folder for checksums and temporary files. It is outside `/etc/kubernetes`, but on the same file system. */
+  /**
+   * A folder for checksums and temporary files. It is outside `/etc/kubernetes`, but on the same file system.
+   */
   readonly #privateFolder: string;
   /** A marker file that shows that kubelab itself, and not the user, has moved the member's manifest away. */
   readonly stopMark: string;
@@ -218,8 +236,8 @@ export function refuseToCutPod(member: string, node: string): never {
 }
 
 /**
- * Returns the command that prints the log of a member's newest container. The command reads the files in `podLogs` if the node has a CRI
- * runtime, and otherwise runs `docker` against the node's engine.
+ * Returns the command that prints the log of a member's newest container. The command reads the files in
+ * `podLogs` if the node has a CRI runtime, and otherwise runs `docker` against the node's engine.
  */
 export function staticPodLog(
   plan: LabPlan,

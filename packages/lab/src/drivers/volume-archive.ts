@@ -6,7 +6,9 @@ import { text } from 'node:stream/consumers';
 
 /** A folder that contains volumes. */
 export interface Place {
-  /** The name that identifies this folder in archives and messages. It is either a node's name or `shared`. */
+  /**
+   * The name that identifies this folder in archives and messages. It is either a node's name or `shared`.
+   */
   readonly name: string;
   readonly path: string;
   /** A command prefix, such as `docker exec`, for running a command that can access the folder. */
@@ -86,7 +88,10 @@ const XATTRS = [
   '--xattrs-exclude=trusted.overlay.*',
   '--xattrs-exclude=user.overlay.*',
 ];
-/** With these options GNU tar preserves sparse files, and the extended attributes that are not specific to the host. */
+/**
+ * With these options GNU tar preserves sparse files, and the extended attributes that are not specific to the
+ * host.
+ */
 export const EXACT = { create: ['--format=posix', '--sparse', ...XATTRS], extract: XATTRS } as const;
 /** Matches the tar warnings about sockets, and about changes, which the caller finds by comparing digests. */
 const HARMLESS = /changed as we read it|removed before we read it|File shrank by|socket ignored/;

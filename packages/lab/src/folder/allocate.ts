@@ -25,8 +25,9 @@ const PAGE_PORT = 6480;
 const REGISTRY_PORT = 5000;
 const WEB_PORTS = { web: 6080, webTls: 6043 };
 /**
- * The range to search for free ports. It ends below the NodePort range, which starts at 30000. It also avoids the ports above 32768, which
- * the kernel uses for outgoing connections: a client could take such a port before a member listens on it.
+ * The range to search for free ports. It ends below the NodePort range, which starts at 30000. It also avoids
+ * the ports above 32768, which the kernel uses for outgoing connections: a client could take such a port
+ * before a member listens on it.
  */
 const PORT_MIN = 20_000;
 const PORT_MAX = 29_999;
@@ -60,7 +61,8 @@ export async function claimPlan(
     const claim = claimOf(folder.path, plan);
     if (had !== undefined) requireOwnNodeNames(claim, had, others);
     await writeClaim(claim);
-    // Check only the newly claimed ports for conflicts. The lab keeps its existing ports, because its clients already use them.
+    // Check only the newly claimed ports for conflicts. The lab keeps its existing ports, because its clients
+    // already use them.
     const added: Claim = {
       ...claim,
       ports: claim.ports.filter((port) => had?.ports.includes(port) !== true),
@@ -76,7 +78,9 @@ export async function claimPlan(
   throw new Error('could not reserve free ports, because other labs are starting at the same time');
 }
 
-/** Throws if the namespace of an added node would have the same name as that of another lab or of its node. */
+/**
+ * Throws if the namespace of an added node would have the same name as that of another lab or of its node.
+ */
 function requireOwnNodeNames(claim: Claim, had: Claim, others: readonly Claim[]): void {
   const added = claim.nodes?.filter((node) => had.nodes?.includes(node) !== true);
   const taken = added?.find((node) => isNameTaken(`${nameOf(claim)}-${node}`, others));
@@ -99,7 +103,10 @@ export function hostPorts({ controlPlaneSettings = [], nodeSettings = [] }: LabR
   return ports.map(({ hostPort }) => hostPort);
 }
 
-/** Throws if a port that the user has requested explicitly is not free, because kubelab cannot choose another one instead. */
+/**
+ * Throws if a port that the user has requested explicitly is not free, because kubelab cannot choose another
+ * one instead.
+ */
 async function requireFree(
   port: number,
   had: Claim | undefined,
@@ -109,7 +116,8 @@ async function requireFree(
   if (had?.ports.includes(port) === true) return;
   const owner = others.find((other) => other.ports.includes(port));
   const code = isHeld ? undefined : await listenError(port);
-  // Accept EACCES if the container engine publishes the port. The engine can bind privileged ports such as 80, even if the user cannot.
+  // Accept EACCES if the container engine publishes the port. The engine can bind privileged ports such as
+  // 80, even if the user cannot.
   if (
     owner === undefined &&
     (code === undefined || (code === 'EACCES' && describeDriver(driver).publishesPorts))
@@ -129,8 +137,8 @@ async function allocator(
   const taken = new Set([...others, ...(had === undefined ? [] : [had])].flatMap((claim) => claim.ports));
   for (const port of fixedPorts(request)) taken.add(port);
   const ports = await freePorts(
-    // Reserve extra ports for each API server, because it may come with a scheduler and a controller manager. A lab has at most two
-    // schedulers and two controller managers.
+    // Reserve extra ports for each API server, because it may come with a scheduler and a controller manager.
+    // A lab has at most two schedulers and two controller managers.
     request.nodes +
       2 * request.etcd +
       4 * request.apiservers +
@@ -139,8 +147,8 @@ async function allocator(
       hostPorts(request).length,
     taken,
   );
-  // For a kind cluster, treat the default ports as taken. kind itself uses no well-known ports, and scripts for kind often start their own
-  // registry on port 5000. A test's lab leaves them to the user's own labs.
+  // For a kind cluster, treat the default ports as taken. kind itself uses no well-known ports, and scripts
+  // for kind often start their own registry on port 5000. A test's lab leaves them to the user's own labs.
   const isFree = async (port: number) =>
     request.kindCluster === undefined &&
     request.isForTests !== true &&
@@ -216,8 +224,8 @@ function listenError(port: number): Promise<string | undefined> {
 }
 
 /**
- * Returns the ports and networks of the other labs in the same home folder. They are read from the labs' state files, so that a stopped lab
- * keeps them even if its claim file in /tmp was deleted.
+ * Returns the ports and networks of the other labs in the same home folder. They are read from the labs'
+ * state files, so that a stopped lab keeps them even if its claim file in /tmp was deleted.
  */
 async function neighbours(own: LabFolder): Promise<Claim[]> {
   const names = (await labNames()).filter((name) => name !== own.name);

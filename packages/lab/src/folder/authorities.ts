@@ -3,17 +3,19 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { getCACertificates } from 'node:tls';
 
-// The image's build loads this file before any package is installed, so it imports nothing but Node's own modules.
+// The image's build loads this file before any package is installed, so it imports nothing but Node's own
+// modules.
 
 /**
- * The folder in the checkout for extra CA certificates, such as a company's. It is meant for users who have nothing but Docker installed.
+ * The folder in the checkout for extra CA certificates, such as a company's. It is meant for users who have
+ * nothing but Docker installed.
  */
 const CHECKOUT_FOLDER = resolve(import.meta.dirname, '../../../../images/certs');
 const PEM = /-----BEGIN CERTIFICATE-----[\s\w+/=]+-----END CERTIFICATE-----/g;
 
 /**
- * Returns the non-public CA certificates that this machine trusts, in PEM format. They come from the system's trust store,
- * `NODE_EXTRA_CA_CERTS`, `images/certs` and the given text.
+ * Returns the non-public CA certificates that this machine trusts, in PEM format. They come from the system's
+ * trust store, `NODE_EXTRA_CA_CERTS`, `images/certs` and the given text.
  */
 export function privateAuthorities(more = ''): string[] {
   const trusted = [...getCACertificates('system'), ...getCACertificates('extra'), more].join('\n');
@@ -41,7 +43,10 @@ export function readCertificates(path: string): string[] {
   }
 }
 
-/** Extracts the PEM certificates from the text. Line breaks are normalized, so that certificates can be compared as strings. */
+/**
+ * Extracts the PEM certificates from the text. Line breaks are normalized, so that certificates can be
+ * compared as strings.
+ */
 export function certificatesIn(text: string): string[] {
   return [...text.matchAll(PEM)].map(([block]) => {
     const lines = block.replaceAll(/-----[A-Z ]+-----|\s/g, '').match(/.{1,64}/g) ?? [];

@@ -9,10 +9,12 @@ import { type LabPlan, machineName } from '../core/plan.ts';
 import { hasCode } from '../files.ts';
 
 /**
- * A record of the loopback ports, network and name that one lab uses. Claims are shared by all users and home folders on this machine.
+ * A record of the loopback ports, network and name that one lab uses. Claims are shared by all users and home
+ * folders on this machine.
  *
- * CLAIM-1: no two labs hold the same port, network or name. A lab writes its own claim before it reads those of other labs. If two labs
- * start at the same time, at least one sees the other's claim, withdraws its own and chooses again.
+ * CLAIM-1: no two labs hold the same port, network or name. A lab writes its own claim before it reads those
+ * of other labs. If two labs start at the same time, at least one sees the other's claim, withdraws its own
+ * and chooses again.
  */
 export interface Claim {
   /** The lab's folder. The claim is valid as long as this folder holds a lab. */
@@ -20,7 +22,10 @@ export interface Claim {
   readonly ports: readonly number[];
   /** N in the lab's subnet `10.89.N.0/24`, or 0 if the lab has no subnet. */
   readonly subnet: number;
-  /** The lab's name on this machine. Claims written by earlier versions omit it, and the folder's name is used instead. */
+  /**
+   * The lab's name on this machine. Claims written by earlier versions omit it, and the folder's name is used
+   * instead.
+   */
   readonly name?: string | undefined;
   /** The names of the nodes that are not called `node-N`, if there are any. */
   readonly nodes?: readonly string[] | undefined;
@@ -42,11 +47,14 @@ function ownNamespace(): Namespace | undefined {
   }));
 }
 
-/** All users and labs must share this folder, so its path is not based on `$TMPDIR`, which may differ between labs. */
+/**
+ * All users and labs must share this folder, so its path is not based on `$TMPDIR`, which may differ between
+ * labs.
+ */
 const CLAIMS_FOLDER = process.env.KUBELAB_CLAIMS ?? '/tmp/kubelab-claims';
 /**
- * How long a lab's claim on its ports and subnet stays valid if the lab has no state file. This covers a new lab, which writes the claim
- * before the state file.
+ * How long a lab's claim on its ports and subnet stays valid if the lab has no state file. This covers a new
+ * lab, which writes the claim before the state file.
  */
 const PENDING_MS = 60_000;
 
@@ -76,8 +84,8 @@ export function nameOf({ name, folder }: Claim): string {
 }
 
 /**
- * Reports whether the name collides with another lab's name. Network namespaces are named `<lab>-<node>`, so a lab named `a-node-1` also
- * collides with a lab named `a`.
+ * Reports whether the name collides with another lab's name. Network namespaces are named `<lab>-<node>`, so
+ * a lab named `a-node-1` also collides with a lab named `a`.
  */
 export function isNameTaken(name: string, others: readonly Claim[], nodes?: readonly string[]): boolean {
   const own = new Set(namespacesOf(name, nodes));
@@ -98,7 +106,10 @@ function namespacesOf(lab: string, nodes: readonly string[] | undefined): string
   return [lab, ...[nodes ?? []].flat().map((node) => `${lab}-${node}`)];
 }
 
-/** Gives a new lab a unique `nameOnMachine`, by appending a number, if its name is already taken by a lab in another home folder. */
+/**
+ * Gives a new lab a unique `nameOnMachine`, by appending a number, if its name is already taken by a lab in
+ * another home folder.
+ */
 export function withOwnName(plan: LabPlan, others: readonly Claim[]): LabPlan {
   const { nodes } = claimOf('', plan);
   const isFree = (name: string) => !isNameTaken(name, others, nodes);
@@ -111,8 +122,8 @@ export function withOwnName(plan: LabPlan, others: readonly Claim[]): LabPlan {
 /** Creates the claims folder, and returns the path of a lab's claim file without its extension. */
 export async function claimsPathOf(folder: string): Promise<string> {
   await mkdir(CLAIMS_FOLDER, { recursive: true });
-  // Make the folder writable by all users, like /tmp. This fails if another user created the folder, but then it already has these
-  // permissions.
+  // Make the folder writable by all users, like /tmp. This fails if another user created the folder, but then
+  // it already has these permissions.
   await chmod(CLAIMS_FOLDER, 0o1777).catch(expecting('EPERM', 'ENOTSUP'));
   return fileOf(folder).replace(/\.json$/, '');
 }
@@ -130,8 +141,8 @@ export async function withdrawClaim(folder: string): Promise<void> {
 }
 
 /**
- * Returns the claims of all other labs on this machine, and deletes the claims of removed labs. The ports of a lab in another network
- * namespace are left out, because each namespace has its own loopback interface.
+ * Returns the claims of all other labs on this machine, and deletes the claims of removed labs. The ports of
+ * a lab in another network namespace are left out, because each namespace has its own loopback interface.
  */
 export async function otherClaims(folder: string): Promise<Claim[]> {
   const files = (await readdir(CLAIMS_FOLDER).catch(ifMissing)) ?? [];
@@ -170,7 +181,8 @@ function parseClaim(text: string): Claim | undefined {
 async function isKept(folder: string, claimFile: string): Promise<boolean> {
   const isGone = await stat(join(folder, 'lab.json')).then(
     () => false,
-    // Only ENOENT means that the lab is gone. A permission error means that the folder belongs to another user's lab.
+    // Only ENOENT means that the lab is gone. A permission error means that the folder belongs to another
+    // user's lab.
     (error: unknown) => hasCode(error, 'ENOENT'),
   );
   if (!isGone) return true;

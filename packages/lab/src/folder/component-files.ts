@@ -16,13 +16,16 @@ import { hostPathOf, mountAt, type NodeMount } from '../core/mounts.ts';
 import { isPart } from '../core/upstream.ts';
 import type { DriverLab } from './folder.ts';
 
-/** The names of the fields that hold a file path in kubeconfigs and component configuration files (YAML or JSON). */
+/**
+ * The names of the fields that hold a file path in kubeconfigs and component configuration files (YAML or
+ * JSON).
+ */
 const FILE_FIELDS =
   'path|kubeConfigFile|certificate-authority|client-certificate|client-key|(?:ca|cert|key)File|endpoint';
 const REFERENCE = new RegExp(`(\\b(?:${FILE_FIELDS})["']?\\s*:\\s*["']?(?:unix://)?)([^\\s"',}]+)`, 'g');
 /**
- * The maximum length of a chain of files that refer to each other. For example, an admission configuration refers to a plugin
- * configuration, which refers to a kubeconfig, which refers to a certificate.
+ * The maximum length of a chain of files that refer to each other. For example, an admission configuration
+ * refers to a plugin configuration, which refers to a kubeconfig, which refers to a certificate.
  */
 const DEPTH_MAX = 4;
 
@@ -39,7 +42,8 @@ export async function writeComponentFiles({ folder, plan }: DriverLab): Promise<
     const place = { mounts, labFolder: folder.path, config: folder.config(name) };
     for (const { flag, path, mount, link } of files) {
       const file = hostPathOf(mount, folder.path);
-      // Create the file if it is missing, because the engine would otherwise create a root-owned folder in its place.
+      // Create the file if it is missing, because the engine would otherwise create a root-owned folder in
+      // its place.
       if (flag === AUDIT_LOG && !pathExists(file)) {
         await mkdir(dirname(file), { recursive: true });
         await appendFile(file, '', { mode: 0o600 });
@@ -55,8 +59,9 @@ export async function writeComponentFiles({ folder, plan }: DriverLab): Promise<
 }
 
 /**
- * Returns the host path that a component should read instead of `path`. Normally this is the user's original file, so that the component
- * sees changes to it. A file that refers to other mounted files is copied to `copy` instead, with those references rewritten.
+ * Returns the host path that a component should read instead of `path`. Normally this is the user's original
+ * file, so that the component sees changes to it. A file that refers to other mounted files is copied to
+ * `copy` instead, with those references rewritten.
  */
 async function usableFile(path: string, copy: string, place: Place, depth = 0): Promise<string | undefined> {
   const mount = mountAt(place.mounts, path);

@@ -7,7 +7,9 @@ import { hasProxy, PROXY_VARIABLES, proxiesOf, proxyVariables, withoutLoopback }
 import type { NodeMount, Proxies, RegistrySettings } from '../core/settings.ts';
 import { certificatesIn } from './authorities.ts';
 
-/** The content of a node's `node.json`: the registry settings of its engine, and the host folders to mount. */
+/**
+ * The content of a node's `node.json`: the registry settings of its engine, and the host folders to mount.
+ */
 export interface EngineSettings extends Pick<RegistrySettings, 'hostMirrors' | 'hostsDir' | 'unverified'> {
   /** The kubelet's `--host-images`. */
   readonly hostImages?: 'shared' | 'fallback' | 'pulled' | undefined;
@@ -19,7 +21,10 @@ export interface EngineSettings extends Pick<RegistrySettings, 'hostMirrors' | '
 }
 
 export const DAEMON_CONFIG = '/run/kubelab/daemon.json';
-/** The settings that a node copies from the host's Docker Engine. They only affect how registries are reached, not how the engine runs. */
+/**
+ * The settings that a node copies from the host's Docker Engine. They only affect how registries are reached,
+ * not how the engine runs.
+ */
 const SHARED_KEYS = ['registry-mirrors', 'insecure-registries', 'dns', 'dns-opts', 'dns-search'];
 
 export function daemonConfig(host: unknown, settings: EngineSettings): Record<string, unknown> {
@@ -46,7 +51,10 @@ export function proxiesOfDaemon(host: unknown): Proxies {
   });
 }
 
-/** Merges the host engine's registry mirrors and insecure registries into the settings for containerd, which has no `daemon.json`. Pure. */
+/**
+ * Merges the host engine's registry mirrors and insecure registries into the settings for containerd, which
+ * has no `daemon.json`. Pure.
+ */
 export function withMachineSettings(host: unknown, settings: EngineSettings): EngineSettings {
   const merged = daemonConfig(host, settings);
   return {
@@ -57,8 +65,9 @@ export function withMachineSettings(host: unknown, settings: EngineSettings): En
 }
 
 /**
- * Returns the environment variables for the node's container engine. Proxies come from the settings. If the settings have none, as under
- * Compose, they come from `inherited`. `ownNetworks` are added to `NO_PROXY`. Pure.
+ * Returns the environment variables for the node's container engine. Proxies come from the settings. If the
+ * settings have none, as under Compose, they come from `inherited`. `ownNetworks` are added to `NO_PROXY`.
+ * Pure.
  */
 export function engineEnvironment(
   { env = {} }: EngineSettings,
@@ -77,8 +86,8 @@ export async function readEngineSettings(configDir: string): Promise<EngineSetti
 }
 
 /**
- * Writes the configuration file of the node's Docker engine. Without it, the engine would read the host's file, whose settings may conflict
- * with the node's flags.
+ * Writes the configuration file of the node's Docker engine. Without it, the engine would read the host's
+ * file, whose settings may conflict with the node's flags.
  */
 export async function writeDaemonConfig(settings: EngineSettings): Promise<void> {
   const config = daemonConfig(await readMachineConfig(), settings);
@@ -107,7 +116,10 @@ export async function readRegistryAuthorities(
   return [...new Set(found)].toSorted();
 }
 
-/** Returns the proxies that the Docker client passes to containers: the entry for `DOCKER_HOST`, or else the default entry. */
+/**
+ * Returns the proxies that the Docker client passes to containers: the entry for `DOCKER_HOST`, or else the
+ * default entry.
+ */
 export async function readClientProxies(env = process.env): Promise<Proxies> {
   const config = await readJson(join(env.DOCKER_CONFIG || join(homedir(), '.docker'), 'config.json'));
   const { proxies } = (config ?? {}) as { readonly proxies?: Record<string, Record<string, unknown> | null> };

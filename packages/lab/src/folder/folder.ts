@@ -16,8 +16,8 @@ import { takeBriefLock } from './locks.ts';
 const STATE_FILE = 'lab.json';
 const COPY_FILE = 'lab.copy.json';
 /**
- * The files and folders that kubelab creates in a lab's folder. It removes no others. The state file is removed last, because it identifies
- * the folder as a lab.
+ * The files and folders that kubelab creates in a lab's folder. It removes no others. The state file is
+ * removed last, because it identifies the folder as a lab.
  */
 const OWN_ENTRIES = [
   'supervisor.sock',
@@ -84,7 +84,10 @@ export class LabFolder {
     this.path = join(home, name);
   }
 
-  /** The kubeconfig for the user's tools. kubelab's own code uses `adminKubeconfig`, because users edit this file. */
+  /**
+   * The kubeconfig for the user's tools. kubelab's own code uses `adminKubeconfig`, because users edit this
+   * file.
+   */
   get kubeconfig(): string {
     return join(this.path, 'kubeconfig');
   }
@@ -95,7 +98,10 @@ export class LabFolder {
   get imageCache(): string {
     return join(dirname(this.path), '.image-cache');
   }
-  /** The socket of the lab's supervisor. It is in another folder if this folder's path is too long for a socket. */
+  /**
+   * The socket of the lab's supervisor. It is in another folder if this folder's path is too long for a
+   * socket.
+   */
   get socket(): string {
     const near = join(this.path, 'supervisor.sock');
     if (Buffer.byteLength(near) <= SOCKET_PATH_MAX) return near;
@@ -116,7 +122,10 @@ export class LabFolder {
     return join(this.path, 'data', member);
   }
 
-  /** Throws if a new lab cannot use this path, or if the folder has files that would be mistaken for the lab's. */
+  /**
+   * Throws if a new lab cannot use this path, or if the folder has files that would be mistaken for the
+   * lab's.
+   */
   async requireOwn(): Promise<void> {
     if (await this.isLab()) return;
     requireUsableHome(dirname(this.path));
@@ -156,7 +165,9 @@ export class LabFolder {
     return (await this.readCopy()) !== undefined;
   }
 
-  /** Reports whether the folder is missing, or contains nothing but what interrupted commands leave behind. */
+  /**
+   * Reports whether the folder is missing, or contains nothing but what interrupted commands leave behind.
+   */
   async isVacant(): Promise<boolean> {
     const entries = (await readdir(this.path).catch(ifMissing)) ?? [];
     return entries.every(isScrap);
@@ -166,7 +177,9 @@ export class LabFolder {
     for (const entry of (await readdir(this.path)).filter(isScrap)) await removeTree(join(this.path, entry));
   }
 
-  /** Returns undefined if there is no such lab. Throws if the state file is damaged or from a newer version. */
+  /**
+   * Returns undefined if there is no such lab. Throws if the state file is damaged or from a newer version.
+   */
   async read(): Promise<LabState | undefined> {
     const text = await this.#readText(STATE_FILE);
     if (text === undefined) return undefined;
@@ -183,7 +196,9 @@ export class LabFolder {
     throw new Error(`${path} is damaged. The lab's saves and volumes are not affected. ${advice}`);
   }
 
-  /** Returns a string that changes whenever the state is written. It is much cheaper than reading the state. */
+  /**
+   * Returns a string that changes whenever the state is written. It is much cheaper than reading the state.
+   */
   stamp(): string {
     const file = statSync(join(this.path, STATE_FILE), { throwIfNoEntry: false });
     return `${file?.ino} ${file?.ctimeMs}`;
@@ -226,8 +241,8 @@ export class LabFolder {
   }
 
   /**
-   * Removes the entries that kubelab created, and the folder if it is then empty. Returns the remaining entries. HOME-1: a folder without a
-   * lab's state file is never changed.
+   * Removes the entries that kubelab created, and the folder if it is then empty. Returns the remaining
+   * entries. HOME-1: a folder without a lab's state file is never changed.
    */
   async remove(): Promise<string[]> {
     if (!(await this.isLab())) return [];
@@ -249,7 +264,10 @@ export class LabFolder {
   }
 }
 
-/** Reports whether the entry is one of `SCRAPS`, or is left from an interrupted write of one of the lab's files. */
+/**
+ * Reports whether the entry is one of `SCRAPS`, or is left from an interrupted write of one of the lab's
+ * files.
+ */
 function isScrap(entry: string): boolean {
   // The temporary file of `writeUserFile` ends with a UUID.
   const target = targetOfDraft(entry).replace(/\.[\da-f-]{36}$/, '');

@@ -28,8 +28,8 @@ type BriefActivity =
 const ifUnwritable = expecting('ENOSPC', 'EDQUOT', 'EROFS', 'EACCES');
 
 /**
- * Runs `remove` under a lock that excludes other removals of the lab. It does not wait for a process that is creating the lab, because that
- * process may be stuck.
+ * Runs `remove` under a lock that excludes other removals of the lab. It does not wait for a process that is
+ * creating the lab, because that process may be stuck.
  */
 export async function withRemovalLock<T>(
   folder: string,
@@ -41,7 +41,8 @@ export async function withRemovalLock<T>(
 }
 
 /**
- * LOCK-1: waits until no other process is creating, extending or removing this lab. Take this lock before you check whether the lab exists.
+ * LOCK-1: waits until no other process is creating, extending or removing this lab. Take this lock before you
+ * check whether the lab exists.
  */
 export async function takeCreationLock(
   lab: Lab,
@@ -54,8 +55,8 @@ export async function takeCreationLock(
 }
 
 /**
- * LOCK-2: a save, backup, reset, stop or removal of a lab waits for the others. Take this lock after the creation
- * or removal lock.
+ * LOCK-2: a save, backup, reset, stop or removal of a lab waits for the others. Take this lock after the
+ * creation or removal lock.
  */
 export function takeWorkLock(lab: Lab, tell: Tell, work: Work): Promise<AsyncDisposable> {
   return takeLock(lab.path, 'working', reportWait(lab, tell), work);
@@ -81,8 +82,8 @@ export function takeBriefLock(folder: string, activity: BriefActivity): Promise<
 }
 
 /**
- * Each process writes a lock file and then looks for other lock files. If two processes race, at least one sees the other's file, removes
- * its own and retries. The file of a process that was killed is ignored.
+ * Each process writes a lock file and then looks for other lock files. If two processes race, at least one
+ * sees the other's file, removes its own and retries. The file of a process that was killed is ignored.
  */
 async function takeLock(
   folder: string,

@@ -24,8 +24,8 @@ import type { DriverLab, LabFolder } from './folder.ts';
 const SYSTEM_CERTIFICATES = '/etc/ssl/certs';
 
 /**
- * Writes the settings of each node's engine next to the node's certificates: `node.json`, and private CAs in `certs/`. Settings from the
- * lab's configuration take precedence over the host's current ones.
+ * Writes the settings of each node's engine next to the node's certificates: `node.json`, and private CAs in
+ * `certs/`. Settings from the lab's configuration take precedence over the host's current ones.
  */
 export async function writeNodeFiles({ folder, plan }: DriverLab): Promise<void> {
   const { hasContainers, needsEngine, hasSystemd } = describeLab(plan);
@@ -53,8 +53,8 @@ export async function writeNodeFiles({ folder, plan }: DriverLab): Promise<void>
 }
 
 /**
- * Copies the lab's private SSH keys (the host key and root's key) to a node, generating them if they do not exist yet. The node derives the
- * public keys from them.
+ * Copies the lab's private SSH keys (the host key and root's key) to a node, generating them if they do not
+ * exist yet. The node derives the public keys from them.
  */
 async function writeSshKeys(folder: LabFolder, node: string): Promise<void> {
   await mkdir(join(folder.config(node), 'pki'), { recursive: true, mode: 0o700 });
@@ -78,8 +78,8 @@ export async function readProxyFiles(plan: LabPlan | undefined): Promise<ProxyFi
 }
 
 /**
- * A pure function that builds the settings for a node's container engine. The `certs` folder is added to `SSL_CERT_DIR`, because Go
- * programs trust all certificates in the folders that this variable lists.
+ * A pure function that builds the settings for a node's container engine. The `certs` folder is added to
+ * `SSL_CERT_DIR`, because Go programs trust all certificates in the folders that this variable lists.
  */
 export function engineSettings(
   plan: LabPlan,
@@ -102,12 +102,15 @@ export function engineSettings(
 }
 
 /**
- * The file that stores each node's labels and taints, by node name. It is in the images folder, which the image server's container can also
- * read.
+ * The file that stores each node's labels and taints, by node name. It is in the images folder, which the
+ * image server's container can also read.
  */
 const MARKS_FILE = 'node-marks.json';
 
-/** Records the nodes' labels and taints, so that saves can include them and a deleted Node gets them back when it registers again. */
+/**
+ * Records the nodes' labels and taints, so that saves can include them and a deleted Node gets them back when
+ * it registers again.
+ */
 export async function recordMarks(
   { folder, plan }: DriverLab,
   kept: Readonly<Record<string, NodeMarks>> = {},
@@ -116,7 +119,10 @@ export async function recordMarks(
   await replaceFile(join(folder.images, MARKS_FILE), JSON.stringify(Object.fromEntries(marks)));
 }
 
-/** Returns the recorded labels and taints by node name. The result is empty until `kubelab up` has labelled the nodes. */
+/**
+ * Returns the recorded labels and taints by node name. The result is empty until `kubelab up` has labelled
+ * the nodes.
+ */
 export async function recordedMarks(images: string): Promise<Readonly<Record<string, NodeMarks>>> {
   return (await readJsonFile<Record<string, NodeMarks>>(join(images, MARKS_FILE))) ?? {};
 }

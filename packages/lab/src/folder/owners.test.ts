@@ -33,7 +33,8 @@ suite("ownership of a lab's files", {
 
   test('reports a folder whose owner cannot be changed, but does not fail', async (t) => {
     const { model, lab } = prepare(t);
-    // Simulate a virtual machine's shared folder, where chown fails even for root. Running as a non-root user causes the same error.
+    // Simulate a virtual machine's shared folder, where chown fails even for root. Running as a non-root user
+    // causes the same error.
     process.seteuid?.(OTHER);
     const refusal = await giveToOwnerOf(model, lab).finally(() => process.seteuid?.(0));
     assert.match(refusal ?? '', /^EPERM/);

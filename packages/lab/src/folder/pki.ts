@@ -9,18 +9,19 @@ import { apiAddress, balancerOf, inside, type LabPlan, membersOf, nthAddress } f
 import type { DriverLab } from './folder.ts';
 
 /**
- * Creates missing certificates and kubeconfigs, and renews certificates that expire soon. Returns true if it renewed any: members that
- * are running then need a restart.
+ * Creates missing certificates and kubeconfigs, and renews certificates that expire soon. Returns true if it
+ * renewed any: members that are running then need a restart.
  */
 export async function ensurePki(lab: DriverLab, membersNowMs = Date.now()): Promise<boolean> {
   const { folder, plan } = lab;
   // A node that joined gets its certificates from the cluster.
   if (!describeLab(plan).hasControlPlane) return false;
   const { ensureLabPki, labPkiExpiry, RENEW_BEFORE_MS } = await import('@kubelab/pki');
-  // Use the earlier of the two times, so that the certificates are already valid on both the host and the lab's components.
+  // Use the earlier of the two times, so that the certificates are already valid on both the host and the
+  // lab's components.
   const nowMs = Math.min(membersNowMs, Date.now());
-  // In the Compose lab, the `init` service normally creates the certificates. It does not run when kubelab starts the members, so renew the
-  // certificates here, but only if they expire soon.
+  // In the Compose lab, the `init` service normally creates the certificates. It does not run when kubelab
+  // starts the members, so renew the certificates here, but only if they expire soon.
   if (!describeLab(plan).managesMembers) {
     const { leavesMs } = await labPkiExpiry(folder.path, labPkiPlan(plan));
     if (leavesMs - nowMs >= RENEW_BEFORE_MS) return false;
@@ -29,8 +30,9 @@ export async function ensurePki(lab: DriverLab, membersNowMs = Date.now()): Prom
 }
 
 /**
- * Creates missing certificates and kubeconfigs, and returns true if others are due for renewal. It renews none,
- * because running members would go on using the old ones until they expire, and nothing would show that.
+ * Creates missing certificates and kubeconfigs, and returns true if others are due for renewal. It renews
+ * none, because running members would go on using the old ones until they expire, and nothing would show
+ * that.
  */
 export async function completePki({ folder, plan }: DriverLab, membersNowMs = Date.now()): Promise<boolean> {
   const { hasControlPlane, managesMembers } = describeLab(plan);
@@ -63,7 +65,10 @@ export async function certifyAddresses(
   return (await import('@kubelab/pki')).addMissingAddresses(folder.path, { ...whole, members });
 }
 
-/** Returns when the lab's certificates expire, or undefined for a joined node, whose kubelet renews its own certificates. */
+/**
+ * Returns when the lab's certificates expire, or undefined for a joined node, whose kubelet renews its own
+ * certificates.
+ */
 export async function pkiExpiry({ folder, plan }: DriverLab): Promise<PkiExpiry | undefined> {
   if (!describeLab(plan).hasControlPlane) return undefined;
   return (await import('@kubelab/pki')).labPkiExpiry(folder.path, labPkiPlan(plan));
@@ -117,8 +122,9 @@ export function labPkiPlan(plan: LabPlan): PkiPlan {
       addresses: [
         ...memberAddresses(plan, member),
         ...(member.kind === 'apiserver' ? (plan.listen?.names ?? []) : []),
-        // List the addresses of all etcd members in each certificate. Upstream etcd requires a peer's certificate to include the source
-        // address of the connection. When all members run on one machine, the source address is that of the member being connected to.
+        // List the addresses of all etcd members in each certificate. Upstream etcd requires a peer's
+        // certificate to include the source address of the connection. When all members run on one machine,
+        // the source address is that of the member being connected to.
         ...(member.kind === 'etcd' && member.program !== undefined
           ? membersOf(plan, 'etcd').flatMap(({ address }) => address ?? [])
           : []),

@@ -17,7 +17,9 @@ export function storeAccess({ folder, plan }: DriverLab): OutsideStore {
   );
 }
 
-/** Like `storeAccess`, but returns the files' contents instead of their paths, for use with a `StoreGateway`. */
+/**
+ * Like `storeAccess`, but returns the files' contents instead of their paths, for use with a `StoreGateway`.
+ */
 export async function gatewayAccess(lab: DriverLab) {
   const { urls, caFile, certFile, keyFile } = storeAccess(lab);
   const read = async (file: string | undefined) => (file === undefined ? undefined : readFile(file, 'utf8'));

@@ -9,7 +9,9 @@ interface Route {
   readonly dev?: string;
 }
 
-/** Returns the host's routes to `cidr` and its parts. Of those with the same destination, the first applies. */
+/**
+ * Returns the host's routes to `cidr` and its parts. Of those with the same destination, the first applies.
+ */
 async function routesWithin(cidr: string): Promise<Route[]> {
   const family = cidr.includes(':') ? '-6' : '-4';
   return JSON.parse(
@@ -28,7 +30,9 @@ export async function hostSubnets(): Promise<number[]> {
     .map((address) => Number(address.split('.')[2]));
 }
 
-/** Throws if the host would send traffic for the lab's `cidr` anywhere but to the lab's interface, `uplink`. */
+/**
+ * Throws if the host would send traffic for the lab's `cidr` anywhere but to the lab's interface, `uplink`.
+ */
 export async function requireFreeSubnet(cidr: string, uplink: string): Promise<void> {
   const routes = await routesWithin(cidr);
   const other = routes.find(

@@ -1,4 +1,7 @@
-/** Frees the disk space of pods that are about to be deleted. Their deletion itself needs space, in etcd and in the runtime. */
+/**
+ * Frees the disk space of pods that are about to be deleted. Their deletion itself needs space, in etcd and
+ * in the runtime.
+ */
 import { harmless } from '@kubelab/component-base/errors';
 import { type NodeFiles, podOfLogs, type PodOnNode } from './node-script.ts';
 
@@ -23,8 +26,9 @@ const FREE = `for uid; do
 done`;
 
 /**
- * Empties the pods' `emptyDir` volumes, writable layers and logs. Their processes are stopped until the result is
- * disposed, so that they cannot fill the disk again. If they were killed, the kubelet would restart them.
+ * Empties the pods' `emptyDir` volumes, writable layers and logs. Their processes are stopped until the
+ * result is disposed, so that they cannot fill the disk again. If they were killed, the kubelet would restart
+ * them.
  */
 export async function freePods(node: NodeFiles, uids: readonly string[]): Promise<AsyncDisposable> {
   await using cleanup = new AsyncDisposableStack();

@@ -27,8 +27,9 @@ export function podOfLogs(folder: string): PodOnNode | undefined {
 const TIMEOUT_MS = 120_000;
 
 /**
- * `folders_of UID` prints the kind and path of each folder that is deleted with the pod. It skips an `emptyDir`
- * that is in memory or has a mount in it. The writable layers of containers are only found on a running node.
+ * `folders_of UID` prints the kind and path of each folder that is deleted with the pod. It skips an
+ * `emptyDir` that is in memory or has a mount in it. The writable layers of containers are only found on a
+ * running node.
  */
 const PRELUDE = `data=$0 runtime=$1 && shift
 folders_of() {
@@ -49,7 +50,9 @@ logs /var/lib/docker/containers/{{.Id}}' | grep ' /' ;;
 }
 `;
 
-/** Returns the nodes whose files can be reached: those that run, and those whose data is in the lab's folder. */
+/**
+ * Returns the nodes whose files can be reached: those that run, and those whose data is in the lab's folder.
+ */
 export async function nodeFilesOf(lab: OpenLab): Promise<NodeFiles[]> {
   const { plan, driver } = lab;
   const { hasContainers, keepsDataInVolumes, runtime } = describeLab(plan);

@@ -19,7 +19,10 @@ export interface FullDisk {
 }
 
 export interface DiskUser {
-  /** `emptyDir`, `logs` and `layer` belong to `pod`. `files` are a node's other files, such as `hostPath` volumes. */
+  /**
+   * `emptyDir`, `logs` and `layer` belong to `pod`. `files` are a node's other files, such as `hostPath`
+   * volumes.
+   */
   readonly kind: 'emptyDir' | 'logs' | 'layer' | 'volume' | 'images' | 'files' | 'save' | 'cache' | 'folder';
   readonly amount: number;
   /** On `node`, if that is set, and otherwise on this machine. */

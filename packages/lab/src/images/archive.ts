@@ -42,14 +42,19 @@ const ARCHIVE_BYTES_MAX = 64 * 2 ** 30;
 const ENTRIES_MAX = 100_000;
 /** The number of images in an OCI layout is limited, because the tar is read again for each image. */
 const LAYOUT_IMAGES_MAX = 100;
-/** The annotations that may hold an image's full name. The standard OCI annotation, listed last, often holds only the tag. */
+/**
+ * The annotations that may hold an image's full name. The standard OCI annotation, listed last, often holds
+ * only the tag.
+ */
 const NAME_ANNOTATIONS = ['io.containerd.image.name', 'org.opencontainers.image.ref.name'];
 
 /**
- * Reads an image archive created by `docker save`, `podman save`, `buildah`, `skopeo` or `nix`. Throws if the file is not an image archive.
+ * Reads an image archive created by `docker save`, `podman save`, `buildah`, `skopeo` or `nix`. Throws if the
+ * file is not an image archive.
  *
- * The archive is a tar file that has a `manifest.json` or uses the OCI layout. It may be compressed with gzip, xz, zstd or bzip2. If a
- * container engine would not accept the archive, a converted copy is written to `scratch`. An image that has no name is given `name`.
+ * The archive is a tar file that has a `manifest.json` or uses the OCI layout. It may be compressed with
+ * gzip, xz, zstd or bzip2. If a container engine would not accept the archive, a converted copy is written to
+ * `scratch`. An image that has no name is given `name`.
  */
 export async function readArchive(path: string, scratch: string, name?: string): Promise<EngineArchive> {
   if ((await stat(path)).isDirectory())
@@ -163,7 +168,10 @@ const MAGIC: readonly (readonly [hex: string, kind: Packing])[] = [
   ['425a68', 'bzip2'],
 ];
 
-/** Validates the archive and returns the path of the uncompressed tar. A compressed archive is decompressed into `scratch`. */
+/**
+ * Validates the archive and returns the path of the uncompressed tar. A compressed archive is decompressed
+ * into `scratch`.
+ */
 async function unpack(path: string, scratch: string): Promise<string> {
   const start = await firstBytes(path, 6).catch((error: unknown) => {
     throw tarProblem(path, error);
@@ -181,8 +189,8 @@ async function unpack(path: string, scratch: string): Promise<string> {
 }
 
 /**
- * Decompresses the archive into `target`, and yields each chunk that it writes. Writing therefore stops as soon as the caller rejects the
- * archive.
+ * Decompresses the archive into `target`, and yields each chunk that it writes. Writing therefore stops as
+ * soon as the caller rejects the archive.
  */
 async function* unpackTo(target: string, kind: Packing, path: string): AsyncGenerator<Buffer> {
   await using file = await open(target, 'w');
@@ -235,7 +243,10 @@ function tarProblem(path: string, error: unknown): Error {
   );
 }
 
-/** Reads the entries of a tar archive for which `isWanted` returns true. The result is keyed by entry name, without a leading `./`. */
+/**
+ * Reads the entries of a tar archive for which `isWanted` returns true. The result is keyed by entry name,
+ * without a leading `./`.
+ */
 async function readEntries(
   tar: string,
   path: string,

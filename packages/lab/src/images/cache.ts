@@ -62,8 +62,8 @@ const NEW_FILE_MS = 60_000;
 /** The requests of one process share their result, so that they do not each wait for a stalled download. */
 const ensuring = new Map<string, Promise<void>>();
 /**
- * For each digest, the version of the file that this process has verified. An unchanged file is not read again
- * for the next node, whose runtime checks the digest too.
+ * For each digest, the version of the file that this process has verified. An unchanged file is not read
+ * again for the next node, whose runtime checks the digest too.
  */
 const verified = new Map<string, string>();
 const VERIFIED_MAX = 1000;

@@ -1,4 +1,7 @@
-/** Validates an untrusted tar before it is extracted: its entries must stay inside the target folder and within size limits. */
+/**
+ * Validates an untrusted tar before it is extracted: its entries must stay inside the target folder and
+ * within size limits.
+ */
 import { isAscii } from 'node:buffer';
 import { statfs } from 'node:fs/promises';
 import { posix } from 'node:path';
@@ -14,13 +17,13 @@ export interface TarRules {
   readonly entriesMax: number;
   readonly bytesMax: number;
   /**
-   * Reports whether the entry is data that belongs to a pod. Such an entry may be a device file, or a link to any path, because only pods
-   * follow those links.
+   * Reports whether the entry is data that belongs to a pod. Such an entry may be a device file, or a link to
+   * any path, because only pods follow those links.
    */
   readonly isOfPods?: (name: string) => boolean;
   /**
-   * If true, any entry may be a symbolic link that points inside the archive. This does not restrict pod data, whose links may point
-   * anywhere.
+   * If true, any entry may be a symbolic link that points inside the archive. This does not restrict pod
+   * data, whose links may point anywhere.
    */
   readonly mayLinkInside?: boolean;
   /** If true, names may be too long for tar to unpack them. For archives that are only stored. */
@@ -37,8 +40,8 @@ const NAME_BYTES_MAX = 4095;
 /** Limits the total size of symlink names, because they are kept in memory. */
 const LINK_NAMES_BYTES_MAX = 64 << 20;
 /**
- * How many bytes an archive may have in addition to its entries' contents, to allow for headers, padding and read-ahead. An archive with
- * more is rejected.
+ * How many bytes an archive may have in addition to its entries' contents, to allow for headers, padding and
+ * read-ahead. An archive with more is rejected.
  */
 const SLACK_BYTES = 8 << 20;
 
@@ -144,7 +147,8 @@ class EntryCheck {
         this.#refuse(`${link} points outside the archive`);
       if (isOfLink) this.#addLink(name);
     } else if (type === 'symlink') {
-      // `..` is only allowed at the start of a link's target. A `..` that comes after another symlink in the path could escape the archive.
+      // `..` is only allowed at the start of a link's target. A `..` that comes after another symlink in the
+      // path could escape the archive.
       const isInside =
         !leadsOut(target.replace(/^(\.\.\/)*/, '')) && !leadsOut(posix.join(posix.dirname(name), target));
       if (!isFree && !(mayLinkInside === true && isInside))

@@ -35,7 +35,10 @@ export async function writeEmptyImage(folder: string, name: string, entrypoint?:
   await store.add({ path, images: [{ id: `sha256:${config.digest}`, tags: [name] }] });
 }
 
-/** Returns the config of a single-layer image for this machine's architecture, and the config's SHA-256, which is the image id. */
+/**
+ * Returns the config of a single-layer image for this machine's architecture, and the config's SHA-256, which
+ * is the image id.
+ */
 export function imageConfig(
   layerDigest: string,
   config: {

@@ -51,7 +51,8 @@ export class ImageStore {
 
   /**
    * Adds an archive under every image name that it contains, and returns the names. Deletes the archives that
-   * no name refers to any more. `hostIds` has the IDs of the host's images that the archive overrides, by name.
+   * no name refers to any more. `hostIds` has the IDs of the host's images that the archive overrides, by
+   * name.
    */
   async add({ path, images }: EngineArchive, hostIds?: ReadonlyMap<string, string>): Promise<string[]> {
     // Lock the store, because tools such as Tilt load several images concurrently.

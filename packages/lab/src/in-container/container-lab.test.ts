@@ -6,7 +6,10 @@ import { onlyPrograms } from '../testing/programs.ts';
 import { LABELS } from '../drivers/docker/objects.ts';
 import { ContainerLab, parseStats } from './container-lab.ts';
 
-/** Creates a lab on a fake engine with containers in the given states. `calls` returns the docker commands that changed something. */
+/**
+ * Creates a lab on a fake engine with containers in the given states. `calls` returns the docker commands
+ * that changed something.
+ */
 function fakeLab(t: TestContext, states: Readonly<Record<string, string>>) {
   const folder = onlyPrograms(t, {
     docker:

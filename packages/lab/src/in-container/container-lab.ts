@@ -26,8 +26,9 @@ import {
 } from './list.ts';
 
 /**
- * Gives the image server access to the container-based lab that it runs in. Only the image server can use the container engine's socket.
- * It does not have the lab's plan, so it identifies the lab by the labels on its own container.
+ * Gives the image server access to the container-based lab that it runs in. Only the image server can use the
+ * container engine's socket. It does not have the lab's plan, so it identifies the lab by the labels on its
+ * own container.
  */
 export class ContainerLab implements RunningLab {
   readonly images: string;
@@ -48,8 +49,8 @@ export class ContainerLab implements RunningLab {
   }
 
   /**
-   * Reports whether the lab was started by `kubelab up` rather than by Docker Compose. Only `kubelab up` labels the nodes and creates the
-   * first save.
+   * Reports whether the lab was started by `kubelab up` rather than by Docker Compose. Only `kubelab up`
+   * labels the nodes and creates the first save.
    */
   async isSetUpByCommand(): Promise<boolean> {
     return (await this.own()).memberLabel === LABELS.member;
@@ -77,7 +78,8 @@ export class ContainerLab implements RunningLab {
       }),
     );
     members.push(...(await Promise.all(containers.map(staticPodsOf))).flat());
-    // Sort by name, because the engine lists containers by age, which is arbitrary for containers that start together.
+    // Sort by name, because the engine lists containers by age, which is arbitrary for containers that start
+    // together.
     members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
     return { name: lab, driver: 'docker', members };
   }
@@ -107,8 +109,9 @@ export class ContainerLab implements RunningLab {
   }
 
   /**
-   * Returns the settings for connecting to etcd, with the certificate of a running etcd member. The certificate is read from that member's
-   * container. No separate copy is needed, because anyone with access to the engine's socket can read it there.
+   * Returns the settings for connecting to etcd, with the certificate of a running etcd member. The
+   * certificate is read from that member's container. No separate copy is needed, because anyone with access
+   * to the engine's socket can read it there.
    */
   async etcdAccess(): Promise<StoreAccess> {
     const stores = (await this.containers()).flatMap(({ id, state, member, hosted, isShared }) =>
@@ -137,7 +140,10 @@ export class ContainerLab implements RunningLab {
     }));
   }
 
-  /** Returns the resource usage of the running containers. Nodes are left out, because their usage would include that of their pods. */
+  /**
+   * Returns the resource usage of the running containers. Nodes are left out, because their usage would
+   * include that of their pods.
+   */
   async usage(): Promise<Usage[]> {
     const running = (await this.containers()).filter(
       ({ kind, state }) => state === 'running' && kind !== 'node',
@@ -162,7 +168,9 @@ export class ContainerLab implements RunningLab {
   }
 }
 
-/** Returns the members that run as static pods on this node. Their state comes from the node's process list. */
+/**
+ * Returns the members that run as static pods on this node. Their state comes from the node's process list.
+ */
 async function staticPodsOf({ id, state, hosted }: Container): Promise<RunningMember[]> {
   const found = state === 'running' ? await hostedProcesses(id, hosted) : undefined;
   return hosted.map((name) => ({

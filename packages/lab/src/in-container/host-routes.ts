@@ -11,8 +11,9 @@ type RouteNode = Pick<Container, 'member' | 'address' | 'gateway'> &
   Partial<Pick<Container, 'kind'>> & { readonly state: string };
 
 /**
- * Maintains the host's routes to the pods and Services of a container-based lab. The routes use one running node as their gateway, and
- * switch to another if that node stops. The kernel removes them when the lab's network is removed.
+ * Maintains the host's routes to the pods and Services of a container-based lab. The routes use one running
+ * node as their gateway, and switch to another if that node stops. The kernel removes them when the lab's
+ * network is removed.
  */
 export class ContainerRoutes {
   readonly #networks: readonly string[];
@@ -66,7 +67,10 @@ export class ContainerRoutes {
   }
 }
 
-/** Chooses the node to route through: the current one (`via`) if it is still running, and otherwise the first running node by name. */
+/**
+ * Chooses the node to route through: the current one (`via`) if it is still running, and otherwise the first
+ * running node by name.
+ */
 export function chooseNode<T extends RouteNode>(containers: readonly T[], via: string): T | undefined {
   const running = containers.filter(
     ({ member, kind = kindOf(member), state, address }) =>
@@ -79,8 +83,8 @@ export function chooseNode<T extends RouteNode>(containers: readonly T[], via: s
 }
 
 /**
- * Returns a script that routes `networks` through the given node. Each lab uses a different metric, so that labs do not replace each
- * other's routes. `netns` labs have lower metrics, so their routes take precedence.
+ * Returns a script that routes `networks` through the given node. Each lab uses a different metric, so that
+ * labs do not replace each other's routes. `netns` labs have lower metrics, so their routes take precedence.
  */
 export function routeScript(networks: readonly string[], { address, gateway }: RouteNode): string {
   const [, second = 0, third = 0] = gateway.split('.').map(Number);

@@ -17,7 +17,10 @@ export interface Container {
   readonly kind: MemberKind;
   readonly pid: number;
   readonly networks: readonly string[];
-  /** The container's IP address and gateway in its first network. Both are empty while the container is not running. */
+  /**
+   * The container's IP address and gateway in its first network. Both are empty while the container is not
+   * running.
+   */
   readonly address: string;
   readonly gateway: string;
   /** The arguments of `kubelab`. */
@@ -48,7 +51,10 @@ export function shownMember({ member, kind }: Container): ShownMember {
   return { name: member, kind, index: Number(/\d+$/.exec(member)?.[0] ?? 1) };
 }
 
-/** A node may have any name, like the user's own services in a Compose project, so only its command identifies it. */
+/**
+ * A node may have any name, like the user's own services in a Compose project, so only its command identifies
+ * it.
+ */
 export function kindOf(member: string, command: readonly string[] = []): MemberKind | undefined {
   const isNode = command.some((word, at) => word === 'node' && command[at + 1] === `--name=${member}`);
   if (isNode || isGeneratedNodeName(member)) return 'node';
@@ -56,8 +62,8 @@ export function kindOf(member: string, command: readonly string[] = []): MemberK
 }
 
 /**
- * Finds the lab that this container belongs to. The container's id is read from `/proc/self/mountinfo`, where it appears in the paths of
- * mounted files.
+ * Finds the lab that this container belongs to. The container's id is read from `/proc/self/mountinfo`, where
+ * it appears in the paths of mounted files.
  */
 export async function findOwnLab(): Promise<OwnContainer> {
   const mounts = await readFile('/proc/self/mountinfo', 'utf8');
@@ -72,8 +78,8 @@ export async function findOwnLab(): Promise<OwnContainer> {
       lab: basename(labels[LABELS.folder] ?? ''),
       folder: labels[LABELS.folder],
       image,
-      // Filter by name too, because a lab that was restored from a backup has the same CA certificate as the original, and therefore the
-      // same id.
+      // Filter by name too, because a lab that was restored from a backup has the same CA certificate as the
+      // original, and therefore the same id.
       filter: [LABELS.id, LABELS.lab].flatMap((name) => ['--filter', `label=${name}=${labels[name]}`]),
       memberLabel: LABELS.member,
     };

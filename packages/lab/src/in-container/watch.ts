@@ -9,8 +9,8 @@ import type { Container } from './list.ts';
 const RELIST_MS = 60_000;
 
 /**
- * Caches the list of a lab's containers until the engine reports a change, and keeps the host routes to `networks`
- * up to date. Calls `onHalt` as soon as a running container has exited or was paused.
+ * Caches the list of a lab's containers until the engine reports a change, and keeps the host routes to
+ * `networks` up to date. Calls `onHalt` as soon as a running container has exited or was paused.
  */
 export function watchContainers(
   lab: ContainerLab,

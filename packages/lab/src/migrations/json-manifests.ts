@@ -7,9 +7,10 @@ import { describeLab } from '../core/description.ts';
 import type { Migration } from './migration.ts';
 
 /**
- * Before 0.3.0, the static pods of a control plane had JSON manifests, and none of kubeadm's other files. JSON is
- * valid YAML, so the step only renames them. The start then replaces each one that the user has not edited.
- * If nodes run the host's programs, an edited one is set aside, because its paths are those of the old installation.
+ * Before 0.3.0, the static pods of a control plane had JSON manifests, and none of kubeadm's other files.
+ * JSON is valid YAML, so the step only renames them. The start then replaces each one that the user has not
+ * edited. If nodes run the host's programs, an edited one is set aside, because its paths are those of the
+ * old installation.
  */
 export const jsonManifests: Migration = {
   onRead: (plan) => (controlPlaneNodes(plan).size > 0 ? { ...plan, layout: 'kubeadm' } : plan),
@@ -20,7 +21,8 @@ export const jsonManifests: Migration = {
     for (const member of plan.members.filter(({ host }) => host !== undefined)) {
       const [node, name] = [configOfNode(member), manifestName(plan, member)];
 
-      // The digests of the generated manifests tell them from edited ones. The first versions kept a copy instead.
+      // The digests of the generated manifests tell them from edited ones. The first versions kept a copy
+      // instead.
       const copy = await textOf(join(folder.config(member.name), 'manifest.json'));
       const digests =
         ((await textOf(node.recordOf(`manifests/${name}.json`))) ?? '') +

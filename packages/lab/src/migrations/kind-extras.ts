@@ -1,7 +1,9 @@
 import { KIND_EXTRAS, KIND_WORKLOADS } from '../core/kind-addons.ts';
 import type { Migration } from './migration.ts';
 
-/** Before 0.6.0, a kind cluster listed the extras of `KUBELAB_KIND_EXTRAS` in `kindAddons`, not in `addons`. */
+/**
+ * Before 0.6.0, a kind cluster listed the extras of `KUBELAB_KIND_EXTRAS` in `kindAddons`, not in `addons`.
+ */
 export const kindExtras: Migration = {
   onRead(plan) {
     const listed: readonly string[] = plan.kindAddons ?? [];

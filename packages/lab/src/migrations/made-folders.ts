@@ -12,7 +12,10 @@ export const madeFolders: Migration = {
   },
 };
 
-/** Keeps folders that are in use or not empty. Removing a node calls this too, because its lab may never start. */
+/**
+ * Keeps folders that are in use or not empty. Removing a node calls this too, because its lab may never
+ * start.
+ */
 export async function removeMadeFolders(data: string): Promise<void> {
   const list = (await readFile(join(data, 'made-folders'), 'utf8').catch(ifMissing)) ?? '';
   for (const line of list.split('\n').filter(Boolean)) {

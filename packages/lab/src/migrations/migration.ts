@@ -23,11 +23,15 @@ interface NodeFiles {
  * MIGRATE-1: a step changes nothing that is already current, so it can be interrupted and repeated.
  */
 export interface Migration {
-  /** A pure change. It is applied whenever a plan is read, until the lab has started and stored the result. */
+  /**
+   * A pure change. It is applied whenever a plan is read, until the lab has started and stored the result.
+   */
   readonly onRead?: (plan: LabPlan) => LabPlan;
   /** A change that needs the machine. It runs before any member is started. */
   readonly onStart?: (plan: LabPlan, claim: ClaimPorts) => Promise<LabPlan>;
-  /** A change of files. It runs after all changes of the plan, when no member of another version is running. */
+  /**
+   * A change of files. It runs after all changes of the plan, when no member of another version is running.
+   */
   readonly onFiles?: (
     plan: LabPlan,
     folder: MemberFolders,

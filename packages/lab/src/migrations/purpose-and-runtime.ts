@@ -1,7 +1,9 @@
 import { type LabPlan, LESSON_NODES } from '../core/plan.ts';
 import type { Migration } from './migration.ts';
 
-/** Before 0.8.0, a plan left out the Docker runtime, and a lab for lessons was recognized by a node's name. */
+/**
+ * Before 0.8.0, a plan left out the Docker runtime, and a lab for lessons was recognized by a node's name.
+ */
 export const purposeAndRuntime: Migration = {
   onRead(stored) {
     const { isNotForLessons, ...plan } = stored as LabPlan & { readonly isNotForLessons?: true };

@@ -5,15 +5,17 @@ import { hasCode } from '../files.ts';
 const ROOT = '/sys/fs/cgroup';
 
 /**
- * Reports whether the machine uses cgroup v2. v2 has a `cgroup.controllers` file at its root, whereas v1 has a folder for each controller.
+ * Reports whether the machine uses cgroup v2. v2 has a `cgroup.controllers` file at its root, whereas v1 has
+ * a folder for each controller.
  */
 export function isUnified(): boolean {
   return existsSync(join(ROOT, 'cgroup.controllers'));
 }
 
 /**
- * Returns the folders of a cgroup. With cgroup v2 there is one folder, and with v1 there is one per hierarchy. A v1 host may also mount the
- * unified (v2) hierarchy, which is included because runtimes put processes there too.
+ * Returns the folders of a cgroup. With cgroup v2 there is one folder, and with v1 there is one per
+ * hierarchy. A v1 host may also mount the unified (v2) hierarchy, which is included because runtimes put
+ * processes there too.
  */
 export function cgroupFolders(name: string): string[] {
   if (isUnified()) return [join(ROOT, name)];

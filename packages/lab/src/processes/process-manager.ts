@@ -11,15 +11,21 @@ export interface ProcessSpec {
   /** stdout and stderr are appended to this file. If there is none, they are inherited. */
   readonly logFile?: string | undefined;
   /**
-   * The cgroup (a path below each hierarchy's root) that contains the process and its children, so that they are paused and killed
-   * together.
+   * The cgroup (a path below each hierarchy's root) that contains the process and its children, so that they
+   * are paused and killed together.
    */
   readonly cgroup?: string | undefined;
-  /** If true, the process stays in the process manager's process group and dies with the manager. Otherwise it gets its own group. */
+  /**
+   * If true, the process stays in the process manager's process group and dies with the manager. Otherwise it
+   * gets its own group.
+   */
   readonly sharesGroup?: boolean | undefined;
   /** How long the process may take to shut down before it is killed. The default is 10 s. */
   readonly stopTimeoutMs?: number | undefined;
-  /** Set if this member runs in the same process as other members. The other fields then describe the shared process. */
+  /**
+   * Set if this member runs in the same process as other members. The other fields then describe the shared
+   * process.
+   */
   readonly shared?: SharedSpec | undefined;
   /** The settings that this spec was made from. */
   readonly startedWith?: StartedWith | undefined;
@@ -49,7 +55,10 @@ export interface RunningProcess {
 
 export type Spawn = (name: string, spec: ProcessSpec) => RunningProcess;
 
-/** `down` means stopped on request. `waiting` means that the process has exited and will be restarted after a backoff. */
+/**
+ * `down` means stopped on request. `waiting` means that the process has exited and will be restarted after a
+ * backoff.
+ */
 export type KeptState = 'running' | 'paused' | 'waiting' | 'down';
 
 export interface KeptProcess {
@@ -180,7 +189,10 @@ export class ProcessManager {
     kept.state = 'running';
   }
 
-  /** Stops all processes in reverse order of their start. Processes that `groupOf` puts into one group are stopped together. */
+  /**
+   * Stops all processes in reverse order of their start. Processes that `groupOf` puts into one group are
+   * stopped together.
+   */
   async stopAll(groupOf: (name: string) => string = (name) => name): Promise<void> {
     // Processes that exit from now on are not restarted.
     this.#isEnding = true;

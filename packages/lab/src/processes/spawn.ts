@@ -8,8 +8,9 @@ import { recordPids } from './leftovers.ts';
 import type { ProcessSpec, RunningProcess } from './process-manager.ts';
 
 /**
- * Starts a process, by default in its own process group so that signals also reach its children. If the command cannot be started, `ended`
- * resolves with the reason. `onMessage` opens an IPC channel, which requires a Node.js process.
+ * Starts a process, by default in its own process group so that signals also reach its children. If the
+ * command cannot be started, `ended` resolves with the reason. `onMessage` opens an IPC channel, which
+ * requires a Node.js process.
  */
 export function spawnProcess(
   _name: string,
@@ -32,8 +33,8 @@ export function spawnProcess(
   const { pid } = child;
   const target = pid === undefined || spec.sharesGroup === true ? pid : -pid;
   const send = (signal: NodeJS.Signals) => sendSignal(target, signal);
-  // Kill what is left of the group. A node's kubelet would otherwise outlive a node that was killed by its PID.
-  // This is best effort, because macOS returns EPERM for a group that has only zombies.
+  // Kill what is left of the group. A node's kubelet would otherwise outlive a node that was killed by its
+  // PID. This is best effort, because macOS returns EPERM for a group that has only zombies.
   if (spec.sharesGroup !== true) child.once('exit', () => attempt(() => send('SIGKILL')));
   const { cgroup } = spec;
   const freeze = (signal: 'SIGSTOP' | 'SIGCONT') => {
@@ -43,7 +44,8 @@ export function spawnProcess(
   return {
     pid: pid ?? 0,
     ended,
-    // Ignore send errors. Sending can only fail if the process has exited, and the `ended` promise already reports that.
+    // Ignore send errors. Sending can only fail if the process has exited, and the `ended` promise already
+    // reports that.
     send: (message) => void (child.connected && child.send(message, () => undefined)),
     signal(signal) {
       send(signal);
@@ -56,8 +58,8 @@ export function spawnProcess(
 }
 
 /**
- * Signals all descendants of a process. On a node without a cgroup, this is how the pods are reached, because they have their own process
- * groups.
+ * Signals all descendants of a process. On a node without a cgroup, this is how the pods are reached, because
+ * they have their own process groups.
  */
 function signalDescendants(pid: number, signal: NodeJS.Signals): void {
   // Ignore read errors, because a process may exit at any time.
@@ -72,7 +74,9 @@ function signalDescendants(pid: number, signal: NodeJS.Signals): void {
   }
 }
 
-/** Opens the log file for appending. If the disk is full or the folder is gone, the member runs without a log. */
+/**
+ * Opens the log file for appending. If the disk is full or the folder is gone, the member runs without a log.
+ */
 function openLog(path: string): number | 'ignore' {
   try {
     return openSync(path, 'a', 0o600);
@@ -104,8 +108,8 @@ export function spawnDetached(
 }
 
 /**
- * Like `spawnDetached`, but lists the process in `file` of the lab's folder, so that later commands find it. The
- * command runs only once it is listed, so it cannot be lost if this process is killed in between.
+ * Like `spawnDetached`, but lists the process in `file` of the lab's folder, so that later commands find it.
+ * The command runs only once it is listed, so it cannot be lost if this process is killed in between.
  */
 export async function spawnRecorded(
   name: string,

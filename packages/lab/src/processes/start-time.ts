@@ -5,8 +5,8 @@ import { expecting } from '@kubelab/component-base/errors';
 import { isRunning } from '@kubelab/component-base/processes';
 
 /**
- * Returns a process's start time, which distinguishes it from a later process with the same pid. Returns undefined if the process has
- * exited or is a zombie.
+ * Returns a process's start time, which distinguishes it from a later process with the same pid. Returns
+ * undefined if the process has exited or is a zombie.
  */
 export type StartTimeOf = (pid: number) => Promise<string | undefined>;
 
@@ -20,8 +20,8 @@ const startTimeByProc: StartTimeOf = async (pid) => {
 };
 
 /**
- * Reads the start time with `ps`, for macOS, which has no `/proc`. The locale and time zone are fixed, because the caller's settings may
- * change.
+ * Reads the start time with `ps`, for macOS, which has no `/proc`. The locale and time zone are fixed,
+ * because the caller's settings may change.
  */
 export const startTimeByPs: StartTimeOf = (pid) =>
   new Promise((resolve, reject) => {

@@ -34,8 +34,8 @@ const proxyFlags = {
  * A proxy on the loopback interface that forwards requests with the administrator's credentials. For example,
  * `kubectl -s 127.0.0.1:N get node` works without a kubeconfig.
  *
- * LOOPBACK-1: to keep web pages from using the proxy, it rejects any request that has an `Origin` header, or whose `Host` header is not the
- * proxy's own loopback address and port.
+ * LOOPBACK-1: to keep web pages from using the proxy, it rejects any request that has an `Origin` header, or
+ * whose `Host` header is not the proxy's own loopback address and port.
  */
 export const proxy: ComponentOptions<typeof proxyFlags> = {
   name: 'proxy',
@@ -107,7 +107,10 @@ export const proxy: ComponentOptions<typeof proxyFlags> = {
   },
 };
 
-/** Detects requests from web pages. Browsers send an Origin header or a different Host, and kubectl does neither. */
+/**
+ * Detects requests from web pages. Browsers send an Origin header or a different Host, and kubectl does
+ * neither.
+ */
 export function isForeign({ headers }: Pick<IncomingMessage, 'headers'>, port: number): boolean {
   return (
     headers.origin !== undefined ||

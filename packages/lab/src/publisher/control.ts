@@ -1,4 +1,6 @@
-/** Starts, stops and queries the publisher, which serves a lab's Services on the host's loopback interface. */
+/**
+ * Starts, stops and queries the publisher, which serves a lab's Services on the host's loopback interface.
+ */
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
@@ -26,7 +28,9 @@ while [ -e lab.json ]; do
   if [ -e "$file" ]; then "$@" && exit; sleep 1; else sleep 0.4; fi
 done`;
 
-/** Starts the publisher's process if the lab needs one. If the lab has a supervisor, the publisher runs in it. */
+/**
+ * Starts the publisher's process if the lab needs one. If the lab has a supervisor, the publisher runs in it.
+ */
 export async function startPublisher({ folder, plan }: DriverLab): Promise<void> {
   if (describeLab(plan).hasSupervisor || publishingOf(plan) === 'none') return;
   await using _lock = await takeBriefLock(folder.path, 'starting-supervisor');

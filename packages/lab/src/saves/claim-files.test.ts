@@ -84,7 +84,8 @@ longTest(
     let killCount = 0;
     for (let isKilled = true; isKilled; killCount++) {
       const { root, place, at, saved, restore } = await changedPlace(t);
-      // A fake `mv` that does not support `--exchange`, and kills the calling script after `killCount` renames.
+      // A fake `mv` that does not support `--exchange`, and kills the calling script after `killCount`
+      // renames.
       const script = `#!/bin/sh
       [ "$1" = --exchange ] && exit 1
       echo >>"$0.calls"; [ "$(wc -l <"$0.calls")" -gt ${killCount} ] && kill -9 $PPID && exit

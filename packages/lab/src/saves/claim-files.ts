@@ -1,6 +1,6 @@
 /**
- * Saves and restores the data of volumes from the lab's built-in storage classes. Each volume is a folder, either on one node or shared by
- * all nodes.
+ * Saves and restores the data of volumes from the lab's built-in storage classes. Each volume is a folder,
+ * either on one node or shared by all nodes.
  */
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
@@ -23,13 +23,17 @@ export interface ChangedVolumes {
 }
 
 /**
- * Restores the volumes of one save. Disposing this object removes unused staged files. RESET-4: each volume is restored atomically, because
- * its saved files are unpacked into a staging folder and then renamed into place.
+ * Restores the volumes of one save. Disposing this object removes unused staged files. RESET-4: each volume
+ * is restored atomically, because its saved files are unpacked into a staging folder and then renamed into
+ * place.
  */
 export class VolumeRestore implements AsyncDisposable {
   readonly #saved: DigestsByPlace;
   readonly #folder: string;
-  /** The staging folder's name is unique, because the tar process of a killed reset may still be writing to an earlier staging folder. */
+  /**
+   * The staging folder's name is unique, because the tar process of a killed reset may still be writing to an
+   * earlier staging folder.
+   */
   readonly #staging = `.reset-${randomUUID()}`;
   readonly #staged = new Map<string, ChangedVolumes>();
 
@@ -61,8 +65,8 @@ export class VolumeRestore implements AsyncDisposable {
   }
 
   /**
-   * Swaps in the volumes that the last `stage` call returned. No pod may be using these volumes, because a running pod would keep the old
-   * folder mounted.
+   * Swaps in the volumes that the last `stage` call returned. No pod may be using these volumes, because a
+   * running pod would keep the old folder mounted.
    */
   async swap(changed: readonly ChangedVolumes[]): Promise<void> {
     await atEach(changed, async ({ place, handles }) => {
@@ -94,8 +98,8 @@ export async function digestsAt(place: Place, detail: Detail, ownStaging = ''): 
 }
 
 /**
- * Runs `work` on all items concurrently. It waits for every call even if one fails, so that no process is still writing when the caller
- * cleans up.
+ * Runs `work` on all items concurrently. It waits for every call even if one fails, so that no process is
+ * still writing when the caller cleans up.
  */
 export async function atEach<T, R>(things: readonly T[], work: (thing: T) => Promise<R[]>): Promise<R[]> {
   const running = things.map(work);

@@ -1,8 +1,9 @@
 /**
  * Copies a lab's data into archives, for saves and backups.
  *
- * DATA-2: the archives show one point in time, or the copy fails. The pods that use the data are frozen, and the
- * files are compared before and after the copy, because a freeze can fail and other programs can write too.
+ * DATA-2: the archives show one point in time, or the copy fails. The pods that use the data are frozen, and
+ * the files are compared before and after the copy, because a freeze can fail and other programs can write
+ * too.
  */
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -69,7 +70,10 @@ export async function copyData(
   }
 }
 
-/** Throws if some data is stored on the nodes in a form that cannot be copied. `command` has the flag `--partial`. */
+/**
+ * Throws if some data is stored on the nodes in a form that cannot be copied. `command` has the flag
+ * `--partial`.
+ */
 export function requireCopyable(
   places: readonly Place[],
   objects: readonly KubeObject[],
@@ -127,7 +131,8 @@ async function copyOnce(found: readonly PlaceData[], objects: readonly KubeObjec
       return [];
     });
 
-  // All pods are frozen before anything is read. A node's pods resume once its data and the shared data are copied.
+  // All pods are frozen before anything is read. A node's pods resume once its data and the shared data are
+  // copied.
   const hasData = found.some((data) => data.handles.length + (folders.get(data)?.length ?? 0) > 0);
   await using cleanup = new AsyncDisposableStack();
   const freezes = new Map(
@@ -149,8 +154,8 @@ async function copyOnce(found: readonly PlaceData[], objects: readonly KubeObjec
 }
 
 /**
- * Returns the UIDs of the node's pods that use these paths or, with `hasClaims`, any other claim. The kubelet's
- * notes also cover static pods, symbolic links and pods that are newer than `objects`.
+ * Returns the UIDs of the node's pods that use these paths or, with `hasClaims`, any other claim. The
+ * kubelet's notes also cover static pods, symbolic links and pods that are newer than `objects`.
  */
 export function usersOf(
   { place, users }: PlaceData,

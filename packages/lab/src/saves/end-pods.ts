@@ -6,13 +6,16 @@ import { podOf, PODS, valueOf } from './core/objects.ts';
 import type { StoreCopy } from './store-copy.ts';
 import type { StoreGateway } from './store-gateway.ts';
 
-/** If no pod has terminated for this long, the remaining pods are deleted without waiting for their kubelets. */
+/**
+ * If no pod has terminated for this long, the remaining pods are deleted without waiting for their kubelets.
+ */
 const SILENCE_MS = 30_000;
 export const POLL_MS = 20;
 
 /**
- * Marks the pods as deleted and removes their finalizers. Then waits for the kubelets to clean up the containers and mounts, and to delete
- * the Pod objects. `nodes` lists the nodes whose kubelets are known to be running.
+ * Marks the pods as deleted and removes their finalizers. Then waits for the kubelets to clean up the
+ * containers and mounts, and to delete the Pod objects. `nodes` lists the nodes whose kubelets are known to
+ * be running.
  */
 export async function endPods(
   store: StoreGateway,
@@ -37,7 +40,8 @@ export async function endPods(
           annotations: { ...pod.metadata.annotations, [ENDED_BY_RESET]: pod.metadata.uid },
           finalizers: undefined,
           deletionTimestamp: rfc3339(Date.now()),
-          // Use 1 s, because with a grace period of 0 the API server would remove the pod at the kubelet's next status update.
+          // Use 1 s, because with a grace period of 0 the API server would remove the pod at the kubelet's
+          // next status update.
           deletionGracePeriodSeconds: 1,
         };
         return [{ key, value: valueOf({ ...pod, metadata }), ifRevision: stored?.revision }];

@@ -1,6 +1,6 @@
 /**
- * Freezes pods while their files are read or replaced. A database can recover from files that were all read at
- * one point in time, as after a power failure, but not from a mix of older and newer files.
+ * Freezes pods while their files are read or replaced. A database can recover from files that were all read
+ * at one point in time, as after a power failure, but not from a mix of older and newer files.
  *
  * FREEZE-1: no pod stays frozen. A freeze lasts only while this process renews it, by touching the cgroup's
  * freezer file. Otherwise the kubelet thaws the pod: see its `frozen-pods.ts`.
@@ -19,9 +19,9 @@ interface FreezeOptions {
 }
 
 /**
- * A script that freezes the cgroups of the pods with the given UIDs, and prints a line. Each line of input renews
- * the freeze, and the end of the input thaws the pods, also if the caller is killed. It fails if a pod was thawed
- * earlier. Pods on a stopped or hollow node have no cgroups.
+ * A script that freezes the cgroups of the pods with the given UIDs, and prints a line. Each line of input
+ * renews the freeze, and the end of the input thaws the pods, also if the caller is killed. It fails if a pod
+ * was thawed earlier. Pods on a stopped or hollow node have no cgroups.
  *
  * With cgroup v1, a process that is in `vfork` keeps its cgroup in FREEZING until the request is repeated.
  */

@@ -12,8 +12,8 @@ import { type UndoOptions, withUndo } from './undo.ts';
 const NODES_BACK_MS = 45_000;
 
 /**
- * Starts all members, and restores all objects to their state at `revision`, which must still be in etcd's history. Volume data and the
- * list of nodes do not change.
+ * Starts all members, and restores all objects to their state at `revision`, which must still be in etcd's
+ * history. Volume data and the list of nodes do not change.
  */
 export async function goBack(
   site: Site,

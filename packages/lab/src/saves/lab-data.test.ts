@@ -30,7 +30,9 @@ const podSpec = (path: string, readOnly = false) => ({
   volumes: [{ name: 'v', hostPath: { path } }],
 });
 
-/** A node whose root file system is a folder. `mounts` are the host's, and `points` are other file systems. */
+/**
+ * A node whose root file system is a folder. `mounts` are the host's, and `points` are other file systems.
+ */
 async function fakeNode(
   t: TestContext,
   { mounts = [] as string[], points = [] as string[], type = 'tmpfs' } = {},

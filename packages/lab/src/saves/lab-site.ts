@@ -37,7 +37,10 @@ export function labSite(
   };
 }
 
-/** Returns the nodes' settings with the labels and taints that they have got. After an interrupted `up`, the plan has others. */
+/**
+ * Returns the nodes' settings with the labels and taints that they have got. After an interrupted `up`, the
+ * plan has others.
+ */
 async function appliedSettings({ folder, plan }: OpenLab): Promise<Record<string, NodeSettings>> {
   const applied = new Map(Object.entries(await recordedMarks(folder.images)));
   const settingsOf = (member: MemberPlan) => {
@@ -65,14 +68,15 @@ async function revive(lab: OpenLab, except: readonly string[]): Promise<Revived[
   await inTurns(paused, (member) => driver.resume(lab, member));
   if (lab.state.down.length > 0) await setDown(lab, (names) => names.filter((name) => except.includes(name)));
   if (down.length > 0) await driver.clearLeftovers(lab);
-  // Prepare certificates, files and networks again, because a node may be new or the machine may have been restarted.
+  // Prepare certificates, files and networks again, because a node may be new or the machine may have been
+  // restarted.
   if (managesMembers && down.some(({ kind }) => kind === 'node')) {
     await completePki(lab);
     await writeNodeFiles(lab);
     await driver.prepare(lab, () => undefined);
   }
-  // Members that run as processes are reconnected before `driver.start`, because the reconnect signal would kill a process that is still
-  // starting. Containers are reconnected after it, because they must be running.
+  // Members that run as processes are reconnected before `driver.start`, because the reconnect signal would
+  // kill a process that is still starting. Containers are reconnected after it, because they must be running.
   if (hasSupervisor) await reconnect();
   if (down.length > 0) await driver.start(lab, down);
   if (!hasSupervisor) await reconnect();

@@ -1,4 +1,6 @@
-/** Frees a full disk for a reset, which has to write to etcd before it can end the pods that fill the disk. */
+/**
+ * Frees a full disk for a reset, which has to write to etcd before it can end the pods that fill the disk.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { harmless } from '@kubelab/component-base/errors';
 import type { OpenLab } from '../drivers/driver.ts';
@@ -27,8 +29,8 @@ export class Room implements AsyncDisposable {
   }
 
   /**
-   * Frees the large pods that the save does not have. The reset deletes their files anyway, and no save keeps such
-   * files, so this can come before the save for an undo, which needs the space.
+   * Frees the large pods that the save does not have. The reset deletes their files anyway, and no save keeps
+   * such files, so this can come before the save for an undo, which needs the space.
    */
   async freeLaterPods(saved: Objects): Promise<void> {
     const users = await this.#largeUsers();
@@ -47,8 +49,8 @@ export class Room implements AsyncDisposable {
   }
 
   /**
-   * If pods or volumes still fill the disk, frees all pods and calls `restoreData`. Returns true if it did: all
-   * pods then have to be recreated.
+   * If pods or volumes still fill the disk, frees all pods and calls `restoreData`. Returns true if it did:
+   * all pods then have to be recreated.
    */
   async freeEverything(restoreData: () => Promise<void>): Promise<boolean> {
     if (!this.#hasLargeUsers || (await this.#largeUsers()).length === 0) return false;
@@ -62,7 +64,9 @@ export class Room implements AsyncDisposable {
     return true;
   }
 
-  /** If the disk is full, returns the files of pods and volumes that are large enough to make a difference. */
+  /**
+   * If the disk is full, returns the files of pods and volumes that are large enough to make a difference.
+   */
   async #largeUsers(): Promise<DiskUser[]> {
     const disk = await findFullDisk(this.#lab);
     if (disk === undefined) return [];
@@ -79,7 +83,10 @@ export class Room implements AsyncDisposable {
     }
   }
 
-  /** etcd rejects writes until it has noticed that there is space. The reset deals with an etcd that never does. */
+  /**
+   * etcd rejects writes until it has noticed that there is space. The reset deals with an etcd that never
+   * does.
+   */
   async #awaitEtcd(): Promise<void> {
     if ((await findFullDisk(this.#lab)) !== undefined) return;
 

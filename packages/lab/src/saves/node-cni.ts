@@ -6,7 +6,10 @@ import { run } from '../run.ts';
 import { nodeOf, NODES, type Objects } from './core/objects.ts';
 
 export interface NodeCni {
-  /** Identifies the network configurations and the names of all files. It ignores other contents, because plugins rotate their tokens. */
+  /**
+   * Identifies the network configurations and the names of all files. It ignores other contents, because
+   * plugins rotate their tokens.
+   */
   readonly digest: string;
   /** The file names in /opt/cni/bin, separated by spaces. The programs themselves are too large to save. */
   readonly programs: string;
@@ -20,10 +23,14 @@ export type NodeCnis = Readonly<Record<string, NodeCni>>;
 const NO_PLUGIN: NodeCni = { digest: '', programs: '', archive: '' };
 /** The folders in which plugins keep state that they recreate when they start. */
 const STATE_FOLDERS = ['/var/lib/calico', '/var/lib/cilium', '/var/lib/weave'];
-/** Exists from a restore until the node restarts. It changes the digest, so that the next reset finishes an interrupted one. */
+/**
+ * Exists from a restore until the node restarts. It changes the digest, so that the next reset finishes an
+ * interrupted one.
+ */
 const NEEDS_RESTART = '/run/kubelab/cni-restored';
 
-// Both scripts work in the node's data folder, from which the node mounts the CNI folders. They never reach a folder that the user mounted.
+// Both scripts work in the node's data folder, from which the node mounts the CNI folders. They never reach a
+// folder that the user mounted.
 const READ = `set -e
 export LC_ALL=C
 mkdir -p "$1/cni/bin" "$1/cni/net.d" && cd "$1/cni"
@@ -31,7 +38,9 @@ mkdir -p "$1/cni/bin" "$1/cni/net.d" && cd "$1/cni"
 echo $(ls bin)
 tar -C net.d -czf - . | base64 -w0`;
 
-/** Programs that the save does not list are moved to the folder `removed`, from which an undo takes them back. */
+/**
+ * Programs that the save does not list are moved to the folder `removed`, from which an undo takes them back.
+ */
 const RESTORE = `set -e
 mkdir -p "$1/cni/removed" "$1/cni/state" "$(dirname ${NEEDS_RESTART})" && cd "$1/cni"
 saved=" $2 "
@@ -44,7 +53,10 @@ rm -rf --one-file-system "$@"
 archive=$(cat)
 [ -z "$archive" ] || echo "$archive" | base64 -d | tar -C net.d -xzpf -`;
 
-/** Reads the state of each node. `via` is the command prefix that runs a command on the node, and `data` is its data folder there. */
+/**
+ * Reads the state of each node. `via` is the command prefix that runs a command on the node, and `data` is
+ * its data folder there.
+ */
 export async function readCnis(
   nodes: readonly { readonly name: string; readonly via: readonly string[]; readonly data: string }[],
 ): Promise<NodeCnis | undefined> {
@@ -71,8 +83,8 @@ export async function cnisOf(lab: OpenLab): Promise<NodeCnis | undefined> {
 }
 
 /**
- * Returns the nodes whose plugin differs from the save, each with its saved state. If the save has no state for a node, the saved Node
- * object may still show that it had no plugin.
+ * Returns the nodes whose plugin differs from the save, each with its saved state. If the save has no state
+ * for a node, the saved Node object may still show that it had no plugin.
  */
 export async function changedCnis(
   lab: OpenLab,
@@ -92,7 +104,10 @@ export async function changedCnis(
   );
 }
 
-/** Restores the plugin's files, and restarts the nodes with a new network stack, which has none of the plugin's links, routes and rules. */
+/**
+ * Restores the plugin's files, and restarts the nodes with a new network stack, which has none of the
+ * plugin's links, routes and rules.
+ */
 export async function restoreCnis(lab: OpenLab, changed: ReadonlyMap<MemberPlan, NodeCni>): Promise<void> {
   const { driver } = lab;
   for (const [node, { programs, archive }] of changed) {

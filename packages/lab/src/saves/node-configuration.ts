@@ -1,10 +1,16 @@
-/** Saves and restores the units and configuration files of nodes with systemd. The work is done on each node, by `machine.sh`. */
+/**
+ * Saves and restores the units and configuration files of nodes with systemd. The work is done on each node,
+ * by `machine.sh`.
+ */
 import { describeLab } from '../core/description.ts';
 import { type MemberPlan, membersOf } from '../core/plan.ts';
 import type { OpenLab } from '../drivers/driver.ts';
 import { run } from '../run.ts';
 
-/** The configuration archive of each node, keyed by node name. Equal configurations produce identical archives. */
+/**
+ * The configuration archive of each node, keyed by node name. Equal configurations produce identical
+ * archives.
+ */
 export type NodeConfigurations = Readonly<Record<string, string>>;
 
 const MACHINE = ['bash', '/kubelab/packages/node/src/systemd/machine.sh'];
@@ -12,8 +18,8 @@ const MACHINE = ['bash', '/kubelab/packages/node/src/systemd/machine.sh'];
 const MACHINE_MS = 240_000;
 
 /**
- * Reads the configuration archive of each node. A node's `via` is the command prefix that runs a command on that node. Returns undefined if
- * `nodes` is empty.
+ * Reads the configuration archive of each node. A node's `via` is the command prefix that runs a command on
+ * that node. Returns undefined if `nodes` is empty.
  */
 export async function readConfigurations(
   nodes: readonly { readonly name: string; readonly via: readonly string[] }[],
@@ -47,7 +53,10 @@ export async function changedNodes(
   );
 }
 
-/** Restores these nodes and restarts what is affected. Returns the names of the nodes on which something has changed. */
+/**
+ * Restores these nodes and restarts what is affected. Returns the names of the nodes on which something has
+ * changed.
+ */
 export async function restoreConfigurations(
   lab: OpenLab,
   nodes: readonly MemberPlan[],
@@ -59,18 +68,19 @@ export async function restoreConfigurations(
   const changes = await Promise.all(
     nodes.map((node) => {
       const mounts = (node.node?.mounts ?? []).map(({ containerPath }) => containerPath);
-      // A CNI plugin that the user has installed is restored later, because it has to work until its pods are gone.
+      // A CNI plugin that the user has installed is restored later, because it has to work until its pods are
+      // gone.
       const skipped = cnis === undefined ? mounts : [...mounts, '/etc/cni/net.d'];
       return on(node, [...MACHINE, 'restore', ...skipped], configurations[node.name]);
     }),
   );
   const restored = nodes.filter((_, index) => changes[index] !== '').map(({ name }) => name);
-  // Start the static pods of the restored nodes. This replaces any restored manifests and certificates that are out of date. It also starts
-  // components that were down when the save was made.
+  // Start the static pods of the restored nodes. This replaces any restored manifests and certificates that
+  // are out of date. It also starts components that were down when the save was made.
   const hosted = plan.members.filter(({ host }) => restored.includes(host ?? ''));
   if (hosted.length > 0) await driver.start(lab, hosted);
-  // If etcd now has a different data folder, its revision may be lower than before. Restart the API clients, because their watches would
-  // miss all changes until etcd reaches the old revision again.
+  // If etcd now has a different data folder, its revision may be lower than before. Restart the API clients,
+  // because their watches would miss all changes until etcd reaches the old revision again.
   if (changes.some((paths) => paths.includes('etc/kubernetes/manifests/etcd')))
     await Promise.all(membersOf(plan, 'node').map((node) => on(node, ['sh', '-c', RESTART_CLIENTS])));
   return restored;

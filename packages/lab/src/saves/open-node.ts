@@ -77,7 +77,9 @@ export class OpenNode {
     throw new Error(`cannot read ${path} on ${name} while that node is not running: start it first`);
   }
 
-  /** Locates files that the node mounts from its data folder, which it does not while it is down or starting. */
+  /**
+   * Locates files that the node mounts from its data folder, which it does not while it is down or starting.
+   */
   #inDataFolder(path: string) {
     if (isKept(this.layout, path))
       return { root: join(dirname(this.#place.path), KEPT_FILES), rest: path, isMounted: true };

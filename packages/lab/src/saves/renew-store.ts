@@ -15,14 +15,14 @@ import { type StoreGateway, StoreRefusal } from './store-gateway.ts';
 const ANSWER_MS = 30_000;
 const POLL_MS = 100;
 /**
- * How far the revision is advanced when etcd is rebuilt. If the old etcd cannot be read, its real revision may be far ahead of the last
- * known one, for example after a backup was restored.
+ * How far the revision is advanced when etcd is rebuilt. If the old etcd cannot be read, its real revision
+ * may be far ahead of the last known one, for example after a backup was restored.
  */
 const REVISIONS_BEYOND = 100_000_000_000;
 
 /**
- * The progress of an etcd rebuild, stored in `.renewal` next to the saves. Until `isDone` is true, some etcd members may still have the old
- * data.
+ * The progress of an etcd rebuild, stored in `.renewal` next to the saves. Until `isDone` is true, some etcd
+ * members may still have the old data.
  */
 interface Renewal {
   readonly revision: number;
@@ -41,7 +41,10 @@ const lastRenewal = (lab: OpenLab) => readJsonFile<Renewal>(renewalFile(lab));
 const noteRenewal = (lab: OpenLab, renewal: Renewal) =>
   replaceFile(renewalFile(lab), JSON.stringify(renewal));
 
-/** Waits until every etcd member responds. Returns a description of the problem if a member does not respond, or if etcd rejects writes. */
+/**
+ * Waits until every etcd member responds. Returns a description of the problem if a member does not respond,
+ * or if etcd rejects writes.
+ */
 export async function findEtcdProblem(
   lab: OpenLab,
   store: StoreGateway,
@@ -78,10 +81,12 @@ export async function findEtcdProblem(
 /**
  * Rebuilds etcd from the saved objects. This kills etcd and its clients, and the caller must restart them.
  *
- * Pods and nodes are copied from the current etcd data, not from the save, so that the reset afterwards only terminates the pods that
- * differ from the save. Returns false if they could not be read from any etcd member.
+ * Pods and nodes are copied from the current etcd data, not from the save, so that the reset afterwards only
+ * terminates the pods that differ from the save. Returns false if they could not be read from any etcd
+ * member.
  *
- * The new revisions are higher than any that a client may have seen. All earlier revisions count as compacted.
+ * The new revisions are higher than any that a client may have seen. All earlier revisions count as
+ * compacted.
  */
 export async function renewStore(
   lab: OpenLab,
@@ -120,8 +125,8 @@ export async function renewStore(
 }
 
 /**
- * Reads the pods and nodes from the etcd member with the highest revision. It uses serializable reads, because they work even if etcd is
- * full or has no quorum.
+ * Reads the pods and nodes from the etcd member with the highest revision. It uses serializable reads,
+ * because they work even if etcd is full or has no quorum.
  */
 async function remainsOf(store: StoreGateway): Promise<StoreCopy | undefined> {
   const reading = store.urls.map(async (url) => {

@@ -47,8 +47,9 @@ export interface ResetLabOptions extends Pick<ResetOptions, 'restartsPods' | 'wa
 }
 
 /**
- * Resets a lab to a save, whatever state the lab is in. Nothing is discarded until the save is validated, the members are started, the
- * volumes are unpacked and the current state is saved for an undo. On a full disk, pods lose their temporary files earlier.
+ * Resets a lab to a save, whatever state the lab is in. Nothing is discarded until the save is validated, the
+ * members are started, the volumes are unpacked and the current state is saved for an undo. On a full disk,
+ * pods lose their temporary files earlier.
  */
 export async function resetLab(
   opened: OpenLab,
@@ -63,7 +64,8 @@ export async function resetLab(
 
   const sinceMs = Date.now();
   let lab = opened;
-  // Nodes that were added after the save are about to be removed, so it does not matter whether they can start.
+  // Nodes that were added after the save are about to be removed, so it does not matter whether they can
+  // start.
   const later = laterNodes(lab, save);
   const revived: Revived[] = [...(await site.revive(later.map(({ name }) => name)))];
   if (revived.length > 0) tell(`started again: ${listNames(revived.map(({ name }) => name))}`);
@@ -128,8 +130,9 @@ export async function resetLab(
     return outcome;
   };
 
-  // Check etcd now if no node's configuration was edited, or if the current state has to be saved for an undo. Otherwise check it after the
-  // configuration is restored, because the edit may be the reason that etcd is down.
+  // Check etcd now if no node's configuration was edited, or if the current state has to be saved for an
+  // undo. Otherwise check it after the configuration is restored, because the edit may be the reason that
+  // etcd is down.
   const edited = await changedNodes(lab, save.configurations);
   const checksNow = edited.length === 0 || undo !== undefined;
   let fault = checksNow ? await findEtcdProblem(lab, store) : undefined;
@@ -153,8 +156,8 @@ export async function resetLab(
 
     lab = await withoutLaterNodes(lab, save);
     await reconfigure(edited);
-    // If this lab does not support rebuilding etcd, allow the reset's full timeout for etcd to respond, because its static pod may have to
-    // restart.
+    // If this lab does not support rebuilding etcd, allow the reset's full timeout for etcd to respond,
+    // because its static pod may have to restart.
     const etcdMs = describeLab(lab.plan).canRebuildEtcd ? undefined : options.waitMs;
     if (edited.length > 0) fault = await findEtcdProblem(lab, store, etcdMs);
     if (fault !== undefined) await renew(fault);
@@ -174,8 +177,8 @@ export async function resetLab(
 }
 
 /**
- * Waits for a list request to succeed, which happens once the API server's cache contains the reset's writes. After that, deleted webhooks
- * are no longer called.
+ * Waits for a list request to succeed, which happens once the API server's cache contains the reset's writes.
+ * After that, deleted webhooks are no longer called.
  */
 async function apiAnswers(lab: OpenLab, waitMs: number): Promise<void> {
   for (const untilMs = performance.now() + waitMs; ; await delay(50)) {
@@ -187,8 +190,8 @@ async function apiAnswers(lab: OpenLab, waitMs: number): Promise<void> {
 }
 
 /**
- * Deletes kubectl's discovery cache for the lab. kubectl caches a server's API versions for six hours, and would keep requesting a version
- * that a reset has removed.
+ * Deletes kubectl's discovery cache for the lab. kubectl caches a server's API versions for six hours, and
+ * would keep requesting a version that a reset has removed.
  */
 async function forgetDiscovery(server: string): Promise<void> {
   const cache = process.env.KUBECACHEDIR || join(homedir(), '.kube/cache');

@@ -53,13 +53,15 @@ export interface ResetOptions {
   /** If absent, volume data is not restored. */
   readonly files?: DataRestore;
   /**
-   * The members that were started, resumed or reconnected for this reset. `sinceMs` is the time at which the reset began to bring them
-   * back.
+   * The members that were started, resumed or reconnected for this reset. `sinceMs` is the time at which the
+   * reset began to bring them back.
    */
   readonly revived: readonly Revived[];
   readonly sinceMs: number;
   readonly restartsPods: boolean;
-  /** The nodes whose CNI plugin differs from the save, and the function that restores it and restarts them. */
+  /**
+   * The nodes whose CNI plugin differs from the save, and the function that restores it and restarts them.
+   */
   readonly cni?: { readonly nodes: readonly string[]; restore(): Promise<void> };
   /** How long to wait for nodes to become Ready. The wait for pods has its own timeout of the same length. */
   readonly waitMs: number;
@@ -69,7 +71,10 @@ export interface ResetOutcome {
   readonly objectCount: number;
   readonly startedPodCount: number;
   readonly volumeCount: number;
-  /** The folders, as `node:path`, with files that the save has no record of. Those files were left as they are. */
+  /**
+   * The folders, as `node:path`, with files that the save has no record of. Those files were left as they
+   * are.
+   */
   readonly left: readonly string[];
   /** The keys that could not be restored, because a client overwrote them after every attempt. */
   readonly contested: readonly string[];
@@ -78,16 +83,16 @@ export interface ResetOutcome {
 const ROUNDS_MAX = 5;
 const EVENT_SECONDS = 3600;
 /**
- * The maximum number of Events to write in one transaction. There may be thousands of them, and batching is safe because no cache depends
- * on Events.
+ * The maximum number of Events to write in one transaction. There may be thousands of them, and batching is
+ * safe because no cache depends on Events.
  */
 const EVENTS_AT_ONCE = 100;
 const POLL_MS_MAX = 250;
 const ENDPOINTS_MS = 30_000;
 
 /**
- * Restores the objects and the volume data. etcd must be working. A reset depends only on the differences between the current and the saved
- * state, so if it is killed at any point, the next reset finishes the work.
+ * Restores the objects and the volume data. etcd must be working. A reset depends only on the differences
+ * between the current and the saved state, so if it is killed at any point, the next reset finishes the work.
  */
 export class Reset {
   readonly #options: ResetOptions;
@@ -115,7 +120,8 @@ export class Reset {
     const { site, saved, revived, sinceMs, restartsPods, cni } = this.#options;
     await logFault(dirname(site.saves.path), 'reset', []);
     this.#nodes = new Set(Object.keys(await site.nodes()));
-    // Restart the pods on nodes that were down. Their containers no longer exist, even if the pod status says that they are running.
+    // Restart the pods on nodes that were down. Their containers no longer exist, even if the pod status says
+    // that they are running.
     const wereDown = new Set(revived.flatMap(({ name, wasDown }) => (wasDown ? [name] : [])));
     for (const name of cni?.nodes ?? []) wereDown.add(name);
     for (const key of podsWhere(
@@ -137,7 +143,10 @@ export class Reset {
     }
   }
 
-  /** Waits until the recreated pods that were Ready in the save are Ready again, and are endpoints of their Services. */
+  /**
+   * Waits until the recreated pods that were Ready in the save are Ready again, and are endpoints of their
+   * Services.
+   */
   async settled(): Promise<void> {
     const { saved } = this.#options;
     const { objects } = this.#live;
@@ -159,8 +168,8 @@ export class Reset {
     );
     const hasIp = (pod: string, ip: string) =>
       podOf(objects.get(pod))?.status?.podIPs?.some((each) => each.ip === ip);
-    // Wait for the saved endpoints to be ready again. A timeout is not an error, because a client may have changed a Service in the
-    // meantime.
+    // Wait for the saved endpoints to be ready again. A timeout is not an error, because a client may have
+    // changed a Service in the meantime.
     for (
       const untilMs = performance.now() + ENDPOINTS_MS;
       wanted.length > 0 && performance.now() < untilMs;
@@ -172,7 +181,10 @@ export class Reset {
     }
   }
 
-  /** Restores the saved objects, but does not create pods yet. Terminates the pods that differ from the save. Returns the differences. */
+  /**
+   * Restores the saved objects, but does not create pods yet. Terminates the pods that differ from the save.
+   * Returns the differences.
+   */
   async #clear(beforePods?: () => Promise<void>): Promise<Differences> {
     const { store } = this.#options;
     let found = await this.#compare();
@@ -197,7 +209,8 @@ export class Reset {
     const { store, saved } = this.#options;
     const { objects } = this.#live;
     await this.#holdControllers();
-    // A runtime can only remove a sandbox with the help of the plugin, so terminate these pods while the plugin's objects still exist.
+    // A runtime can only remove a sandbox with the help of the plugin, so terminate these pods while the
+    // plugin's objects still exist.
     const attached = (await this.#compare()).ending.filter((key) => {
       const { nodeName = '', hostNetwork } = podOf(objects.get(key))?.spec ?? {};
       return hostNetwork !== true && cni.nodes.includes(nodeName);
@@ -240,8 +253,9 @@ export class Reset {
   }
 
   /**
-   * Stops the controllers during the reset. Otherwise they would act on a half-restored cluster, and would still remember the UIDs of
-   * restored objects as deleted. Also stops the scheduler if the save contains an unscheduled pod.
+   * Stops the controllers during the reset. Otherwise they would act on a half-restored cluster, and would
+   * still remember the UIDs of restored objects as deleted. Also stops the scheduler if the save contains an
+   * unscheduled pod.
    */
   async #holdControllers(): Promise<void> {
     const { site, store, saved } = this.#options;
@@ -252,13 +266,16 @@ export class Reset {
     await store.write(elected.map((kind) => ({ key: `${LEASES}kube-system/kube-${kind}` })));
   }
 
-  /** Waits until the restarted nodes are back. If the controllers started before that, they would evict the pods of these nodes. */
+  /**
+   * Waits until the restarted nodes are back. If the controllers started before that, they would evict the
+   * pods of these nodes.
+   */
   async #awaitNodes(revived: readonly Revived[], sinceMs: number): Promise<void> {
     const { saved } = this.#options;
     const nodes = revived.filter(({ name }) => saved.has(NODES + name));
     const { revision, objects } = this.#live;
-    // A Lease counts as renewed if it has a newer etcd revision or a newer `renewTime`. `renewTime` alone is not enough, because the clock
-    // in the container engine's VM may lag behind the host's.
+    // A Lease counts as renewed if it has a newer etcd revision or a newer `renewTime`. `renewTime` alone is
+    // not enough, because the clock in the container engine's VM may lag behind the host's.
     const hasRenewed = (lease: Stored | undefined) =>
       (lease?.revision ?? 0) > revision ||
       Date.parse(objectOf<Lease>(lease)?.spec?.renewTime ?? '') > sinceMs;
@@ -277,8 +294,8 @@ export class Reset {
   }
 
   /**
-   * Restores the volume data. A running pod would keep the old folder mounted, so pods that use these volumes are stopped first and
-   * recreated afterwards.
+   * Restores the volume data. A running pod would keep the old folder mounted, so pods that use these volumes
+   * are stopped first and recreated afterwards.
    */
   async #putFilesBack(): Promise<Pick<ResetOutcome, 'volumeCount' | 'left'>> {
     const { site, saved, files } = this.#options;
@@ -293,15 +310,16 @@ export class Reset {
         await files.swap(changed);
         return { volumeCount: handles.size + changed.folders.length, left: changed.left };
       }
-      // Terminate these pods and then compare the volumes again, because the pods may change other volumes before they exit.
+      // Terminate these pods and then compare the volumes again, because the pods may change other volumes
+      // before they exit.
       for (const key of users) this.#restart.add(key);
       await this.#clear();
     }
   }
 
   /**
-   * Creates the pods, then compares the cluster with the save again until nothing differs. Several rounds may be needed, because API
-   * servers, kubelets and operators keep writing in the meantime.
+   * Creates the pods, then compares the cluster with the save again until nothing differs. Several rounds may
+   * be needed, because API servers, kubelets and operators keep writing in the meantime.
    */
   async #converge(): Promise<string[]> {
     for (let round = 1; ; round++) {

@@ -29,7 +29,9 @@ export interface DataChanges {
   readonly folders: readonly ChangedFolder[];
   /** The UIDs of the pods that use the changed folders. */
   readonly users: ReadonlySet<string>;
-  /** The folders, as `node:path`, with files that the save has no record of, and that are left as they are. */
+  /**
+   * The folders, as `node:path`, with files that the save has no record of, and that are left as they are.
+   */
   readonly left: readonly string[];
 }
 
@@ -41,7 +43,9 @@ export class DataRestore implements AsyncDisposable {
   readonly #source: string;
   readonly #objects: readonly KubeObject[];
   readonly #volumes: VolumeRestore;
-  /** By node. A reset can stop a pod of the control plane, but the save for the undo lacks that pod's files. */
+  /**
+   * By node. A reset can stop a pod of the control plane, but the save for the undo lacks that pod's files.
+   */
   readonly #controlPlanePaths = new Map<string, Set<string>>();
   readonly #checked = new Set<SavedFolder>();
 
@@ -66,11 +70,11 @@ export class DataRestore implements AsyncDisposable {
   }
 
   /**
-   * Applies the result of the last `stage` call. The caller has ended the pods that it can recreate. Others, such
-   * as static pods, are frozen meanwhile and then restarted.
+   * Applies the result of the last `stage` call. The caller has ended the pods that it can recreate. Others,
+   * such as static pods, are frozen meanwhile and then restarted.
    *
-   * Folders are restored in place, because they may be mounted. If that is interrupted, they still differ from
-   * the save, so the next reset restores them.
+   * Folders are restored in place, because they may be mounted. If that is interrupted, they still differ
+   * from the save, so the next reset restores them.
    */
   async swap({ volumes, folders }: DataChanges): Promise<void> {
     await this.#volumes.swap(volumes);
@@ -166,7 +170,8 @@ export class DataRestore implements AsyncDisposable {
     const unsaved = present.filter(
       ({ path }) => mayHoldData(layout, path) && !savedPaths.some((outer) => covers(layout, outer, path)),
     );
-    // A folder inside another volume may have been filled through that volume before a pod mounted it directly.
+    // A folder inside another volume may have been filled through that volume before a pod mounted it
+    // directly.
     const later = unsaved.filter(
       ({ path }) =>
         !unsaved.some(

@@ -46,7 +46,10 @@ export interface Save extends DataCopy {
   readonly configurations?: NodeConfigurations;
   /** The CNI plugins of the nodes that were running. Only set in labs with `--cni none`. */
   readonly cnis?: NodeCnis;
-  /** The name of the folder that contains the objects and the volume archives. It is next to the save's JSON file. */
+  /**
+   * The name of the folder that contains the objects and the volume archives. It is next to the save's JSON
+   * file.
+   */
   readonly data: string;
   /** The SHA-256 of each file in that folder. Saves of earlier versions have none. */
   readonly checksums?: Readonly<Record<string, string>>;
@@ -69,10 +72,11 @@ const OBJECTS_BYTES_MAX = 400 << 20;
 const SAVES_MAX = 100;
 
 /**
- * The folder that holds a lab's saves. It is inside the lab's images folder, because the control service can access that folder and backups
- * include it. Callers must hold the lock from `lock.ts` to change a save.
+ * The folder that holds a lab's saves. It is inside the lab's images folder, because the control service can
+ * access that folder and backups include it. Callers must hold the lock from `lock.ts` to change a save.
  *
- * SAVE-1: saves are atomic, because the file that refers to a save's data is written last and renamed into place.
+ * SAVE-1: saves are atomic, because the file that refers to a save's data is written last and renamed into
+ * place.
  */
 export class SaveFolder {
   readonly path: string;
@@ -144,7 +148,10 @@ export class SaveFolder {
     return join(this.path, data);
   }
 
-  /** Writes a save, replacing any save with the same name. `addFiles` writes the volume archives into the folder that is passed to it. */
+  /**
+   * Writes a save, replacing any save with the same name. `addFiles` writes the volume archives into the
+   * folder that is passed to it.
+   */
   async write(
     { objects, ...facts }: SaveContents,
     addFiles: (folder: string) => Promise<DataCopy>,
@@ -206,7 +213,9 @@ export class SaveFolder {
     await this.#sweep(replaced);
   }
 
-  /** Reports whether the automatic first save is still pending, because the new lab has not become ready yet. */
+  /**
+   * Reports whether the automatic first save is still pending, because the new lab has not become ready yet.
+   */
   get isFirstDue(): boolean {
     return pathExists(this.#dueFile);
   }
@@ -258,8 +267,9 @@ export class SaveFolder {
   }
 
   /**
-   * Removes the data folders of saves that were replaced, deleted or never finished. If a save's metadata file is damaged, there is no
-   * way to tell which folder that save uses. In that case, only the folders in `known` are removed.
+   * Removes the data folders of saves that were replaced, deleted or never finished. If a save's metadata
+   * file is damaged, there is no way to tell which folder that save uses. In that case, only the folders in
+   * `known` are removed.
    */
   async #sweep(...known: readonly unknown[]): Promise<void> {
     // The folder without a save may be the one that the lock's new holder is writing.
@@ -295,8 +305,8 @@ export function requireSaveName(name: string): void {
 }
 
 /**
- * Checks that the value is a valid save. The check is strict, because the save may come from a backup, and its contents are used as folder
- * names and member names.
+ * Checks that the value is a valid save. The check is strict, because the save may come from a backup, and
+ * its contents are used as folder names and member names.
  */
 function isSave(save: Partial<Record<keyof Save, unknown>> | undefined): save is Save {
   return (
@@ -343,8 +353,8 @@ async function checksumOf(file: string): Promise<string> {
 }
 
 /**
- * Validates an archive by reading it, for saves that have no checksums. Throws unless the archive can be read to its end and contains all
- * the volumes in `handles`.
+ * Validates an archive by reading it, for saves that have no checksums. Throws unless the archive can be read
+ * to its end and contains all the volumes in `handles`.
  */
 async function readThrough(file: string, handles: readonly string[]): Promise<void> {
   const { checkTar } = await import('../images/check-tar.ts');

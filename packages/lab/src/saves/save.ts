@@ -27,8 +27,8 @@ import type { Place } from '../drivers/volume-archive.ts';
 
 const NAMESPACES = '/registry/namespaces/';
 /**
- * How long to wait for the Gateway API CRDs to be installed. They may never appear, because the controller that installs them can be
- * disabled.
+ * How long to wait for the Gateway API CRDs to be installed. They may never appear, because the controller
+ * that installs them can be disabled.
  */
 const GATEWAYS_MS = 15_000;
 /** A new lab has settled when nothing has changed for this long. */
@@ -46,7 +46,8 @@ export interface SaveOptions {
 }
 
 /**
- * Saves the API objects as of a single etcd revision and the list of nodes, and then saves the volume data. Only etcd has to be running.
+ * Saves the API objects as of a single etcd revision and the list of nodes, and then saves the volume data.
+ * Only etcd has to be running.
  */
 export async function saveLab(
   site: Site,
@@ -72,8 +73,8 @@ export async function saveFirstReady(site: Site, hasGateways: boolean): Promise<
   if (hasGateways) await gatewaysInstalled(copy);
   const state = { objects: await settledObjects(copy), revision: copy.revision, nodes: await site.nodes() };
 
-  // Skip the slow search for data on the nodes, unless an object names some. Even a new lab can have such objects,
-  // if its first `kubelab up` was interrupted.
+  // Skip the slow search for data on the nodes, unless an object names some. Even a new lab can have such
+  // objects, if its first `kubelab up` was interrupted.
   const hasData =
     under(VOLUMES, state.objects).length +
       declaredPaths(dataObjects(state.objects)).filter(({ path }) => isDataPath(path)).length >
@@ -140,7 +141,10 @@ export async function writeState(
   );
 }
 
-/** Creates the first save as soon as all nodes are Ready and have their labels. Used for labs that were not started by `kubelab up`. */
+/**
+ * Creates the first save as soon as all nodes are Ready and have their labels. Used for labs that were not
+ * started by `kubelab up`.
+ */
 export async function saveWhenReady(site: Site, signal: AbortSignal): Promise<void> {
   while (!(await nodesReady(site, signal).catch(harmless('etcd may start later, so this is retried'))))
     await delay(RETRY_MS, undefined, { signal });

@@ -58,7 +58,10 @@ export function withPresentNodes(saved: Objects, present: Objects): Objects {
   return new Map([...saved, ...[...present].filter(isNew)]);
 }
 
-/** Adds the nodes that were removed since the save back to the plan, with their saved settings. It does not start them. */
+/**
+ * Adds the nodes that were removed since the save back to the plan, with their saved settings. It does not
+ * start them.
+ */
 export async function withRemovedNodes(lab: OpenLab, save: Save): Promise<OpenLab> {
   const { plan, folder } = lab;
   const request = {
@@ -85,7 +88,10 @@ export async function withRemovedNodes(lab: OpenLab, save: Save): Promise<OpenLa
   return withPlan(lab, next);
 }
 
-/** Gives the plan the save's labels and taints, which the Nodes have again, so that `up` does not change them back. */
+/**
+ * Gives the plan the save's labels and taints, which the Nodes have again, so that `up` does not change them
+ * back.
+ */
 export async function restoreMarks({ folder, plan }: OpenLab, save: Save): Promise<void> {
   if (!describeLab(plan).managesMembers) return;
 
@@ -106,7 +112,10 @@ function takeNumber(taken: Set<number | undefined>): number {
   return number;
 }
 
-/** Stores a plan whose nodes have changed. `staysDown` selects the stopped members that remain recorded as stopped. */
+/**
+ * Stores a plan whose nodes have changed. `staysDown` selects the stopped members that remain recorded as
+ * stopped.
+ */
 export async function withPlan(
   lab: OpenLab,
   plan: LabPlan,

@@ -7,8 +7,8 @@ import type { SaveFolder } from './save-folder.ts';
 import type { GatewayAccess } from './store-gateway.ts';
 
 /**
- * The operations that saves and resets need from a lab. The CLI and the supervisor implement them with the lab's plan. The image server has
- * no plan, and uses the lab's containers.
+ * The operations that saves and resets need from a lab. The CLI and the supervisor implement them with the
+ * lab's plan. The image server has no plan, and uses the lab's containers.
  */
 export interface Site {
   readonly saves: SaveFolder;
@@ -28,6 +28,9 @@ export interface Site {
 
 export interface Revived {
   readonly name: string;
-  /** True if the node or component was not running. False if it was only paused or disconnected from the network. */
+  /**
+   * True if the node or component was not running. False if it was only paused or disconnected from the
+   * network.
+   */
   readonly wasDown: boolean;
 }

@@ -3,12 +3,15 @@ import { keyBytes, keyText, type Ranged, type StoreGateway } from './store-gatew
 
 const VALUES_AT_ONCE = 100;
 /**
- * The maximum total size of all values, after base64 encoding. It is half of V8's maximum string length, because a save is read as one
- * string.
+ * The maximum total size of all values, after base64 encoding. It is half of V8's maximum string length,
+ * because a save is read as one string.
  */
 const VALUES_BYTES_MAX = 256 << 20;
 
-/** A local copy of the objects in etcd. Each refresh lists all keys, but fetches only the values that have changed. */
+/**
+ * A local copy of the objects in etcd. Each refresh lists all keys, but fetches only the values that have
+ * changed.
+ */
 export class StoreCopy {
   readonly objects = new Map<string, Stored>();
   /** etcd's revision at the last read. */
@@ -63,7 +66,10 @@ export async function* valuesOf(
   }
 }
 
-/** Like `valuesOf`, for sorted keys that have no other keys between them. Reading them as ranges is much cheaper. */
+/**
+ * Like `valuesOf`, for sorted keys that have no other keys between them. Reading them as ranges is much
+ * cheaper.
+ */
 async function* valuesOfAdjacent(
   store: Pick<StoreGateway, 'ask'>,
   keys: readonly string[],

@@ -15,7 +15,10 @@ export interface GatewayAccess {
   readonly key?: string | undefined;
 }
 
-/** A key-value pair from etcd's JSON gateway, which encodes numbers as strings and bytes as base64, and omits zero values. */
+/**
+ * A key-value pair from etcd's JSON gateway, which encodes numbers as strings and bytes as base64, and omits
+ * zero values.
+ */
 export interface KeyValue {
   readonly key: string;
   readonly value?: string;
@@ -43,8 +46,8 @@ export const keyBytes = (key: string) => Buffer.from(key, 'latin1').toString('ba
 export const keyText = (bytes: string) => Buffer.from(bytes, 'base64').toString('latin1');
 
 /**
- * A client for etcd's JSON gateway. `kubelab save` uses it instead of gRPC, because just loading the gRPC client would take longer than
- * saving a newly created lab.
+ * A client for etcd's JSON gateway. `kubelab save` uses it instead of gRPC, because just loading the gRPC
+ * client would take longer than saving a newly created lab.
  */
 export class StoreGateway implements Disposable {
   readonly urls: readonly string[];
@@ -72,7 +75,10 @@ export class StoreGateway implements Disposable {
     return this.askMember(url, 'kv/range', { key: keyBytes('/registry/health') });
   }
 
-  /** Throws unless a member reports that it has a quorum. A full member counts as healthy, because it still serves reads. */
+  /**
+   * Throws unless a member reports that it has a quorum. A full member counts as healthy, because it still
+   * serves reads.
+   */
   async requireHealthy(): Promise<void> {
     const check = async (url: string) => {
       const response = await sendRequest(`${url}/health?exclude=NOSPACE`, {
@@ -87,7 +93,10 @@ export class StoreGateway implements Disposable {
     });
   }
 
-  /** Sends a request, and retries until a member responds. This is safe, because all requests from saves and resets are idempotent. */
+  /**
+   * Sends a request, and retries until a member responds. This is safe, because all requests from saves and
+   * resets are idempotent.
+   */
   async ask<T>(path: string, body: object): Promise<T> {
     for (const untilMs = performance.now() + REQUEST_MS; ; await delay(RETRY_MS)) {
       try {
@@ -99,7 +108,9 @@ export class StoreGateway implements Disposable {
     }
   }
 
-  /** Writes each change in its own revision, so that an interrupted watch can resume without missing events. */
+  /**
+   * Writes each change in its own revision, so that an interrupted watch can resume without missing events.
+   */
   async write(changes: readonly Change[]): Promise<void> {
     const queue = changes.values();
     const work = async () => {
@@ -113,7 +124,10 @@ export class StoreGateway implements Disposable {
     await Promise.all(Array.from({ length: REQUESTS_AT_ONCE }, work));
   }
 
-  /** Yields the messages of a streaming call, which the gateway sends as lines. `silenceMs` is the idle timeout. */
+  /**
+   * Yields the messages of a streaming call, which the gateway sends as lines. `silenceMs` is the idle
+   * timeout.
+   */
   async *stream<T>(url: string, path: string, body: object, silenceMs: number): AsyncGenerator<T> {
     const response = await this.#send(url, path, body, silenceMs);
     try {

@@ -1,8 +1,9 @@
 /**
  * Saves the current state as `before-reset`, so that a reset can be undone.
  *
- * RESET-5: `before-reset` is never overwritten with the state left by an unfinished reset. When the user undoes a reset, `before-reset` is
- * kept until the undo has finished, because an interrupted undo must be run again.
+ * RESET-5: `before-reset` is never overwritten with the state left by an unfinished reset. When the user
+ * undoes a reset, `before-reset` is kept until the undo has finished, because an interrupted undo must be run
+ * again.
  */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -24,8 +25,8 @@ export interface UndoOptions {
   /** Called with the reason if the state cannot be saved. The reset continues unless it throws. */
   readonly onFailure: (problem: string) => Promise<void>;
   /**
-   * Called to tell the user which save holds the state from before the reset. This happens if the usual save name (`BEFORE_RESET`) could
-   * not be used, or if the reset fails.
+   * Called to tell the user which save holds the state from before the reset. This happens if the usual save
+   * name (`BEFORE_RESET`) could not be used, or if the reset fails.
    */
   readonly tell: (line: string) => void;
 }
@@ -42,14 +43,14 @@ export interface Target {
 }
 
 /**
- * A marker file that exists until a reset has finished. During an undo, the file contains the name of the save that will replace the
- * `before-reset` save.
+ * A marker file that exists until a reset has finished. During an undo, the file contains the name of the
+ * save that will replace the `before-reset` save.
  */
 const UNFINISHED = '.unfinished';
 
 /**
- * Saves the current state and then runs a reset. Without `options`, nothing is saved. The result's `undo` is the name of the undo save, if
- * one was created.
+ * Saves the current state and then runs a reset. Without `options`, nothing is saved. The result's `undo` is
+ * the name of the undo save, if one was created.
  */
 export async function withUndo<T>(
   site: Site,
@@ -88,8 +89,8 @@ export async function withUndo<T>(
 
   await requireTurnKept(saves.path);
   const successor = isUndoing ? (unfinished ?? undo ?? '') : '';
-  // If the disk is full, the marker file is created but stays empty. Its existence is enough to keep the undo save
-  // from being overwritten.
+  // If the disk is full, the marker file is created but stays empty. Its existence is enough to keep the undo
+  // save from being overwritten.
   if (successor !== unfinished)
     await writeFile(mark, successor, { flush: true })
       .then(() => syncFolder(saves.path))

@@ -14,7 +14,10 @@ const VARIABLES = [
   'CONTAINER_HOST',
 ];
 
-/** Replaces PATH for the duration of the test, so that only these shell scripts are found. They may keep files in the returned folder. */
+/**
+ * Replaces PATH for the duration of the test, so that only these shell scripts are found. They may keep files
+ * in the returned folder.
+ */
 export function onlyPrograms(t: TestContext, scripts: Readonly<Record<string, string>>): string {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-programs-'));
   for (const [name, script] of Object.entries(scripts))

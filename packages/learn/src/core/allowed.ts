@@ -1,6 +1,6 @@
 /**
- * Decides which `kubelab` commands a lesson may run on the user's machine. Pure. LEARN-2: the allowed commands act only on the lesson's
- * lab, and open no files or URLs. All other commands are rejected.
+ * Decides which `kubelab` commands a lesson may run on the user's machine. Pure. LEARN-2: the allowed
+ * commands act only on the lesson's lab, and open no files or URLs. All other commands are rejected.
  */
 import { LESSON_NODES } from '@kubelab/lab/plan';
 
@@ -21,7 +21,10 @@ const SHORT: Readonly<Record<string, string>> = {
   '-A': '--all-namespaces',
   '-h': '--help',
 };
-/** Matches an allowed positional argument: a member, a range of members, a save, a lesson, or an object as `kind/name`. */
+/**
+ * Matches an allowed positional argument: a member, a range of members, a save, a lesson, or an object as
+ * `kind/name`.
+ */
 const WORD = /^\w[\w.:-]*(\/\w[\w.:-]*)?$/;
 
 /** Returns the arguments for `kubelab`, or throws an error that explains why the command is not allowed. */
@@ -33,9 +36,11 @@ export function allowedCommand([verb = '', ...rest]: readonly string[], lab: str
   for (let at = 0; at < rest.length; at++) {
     const word = rest[at] ?? '';
     const [, name = '', value] = /^--([^=]+)(?:=(.*))?$/s.exec(longForm(word)) ?? [];
-    // Rewrite flags that have a value as --name=value, so that the command parses the arguments exactly as this function does.
+    // Rewrite flags that have a value as --name=value, so that the command parses the arguments exactly as
+    // this function does.
     if (name === 'help') flags.push('--help');
-    // Accept `--name` if its value is the current lab, because the commands that kubelab suggests include this flag.
+    // Accept `--name` if its value is the current lab, because the commands that kubelab suggests include
+    // this flag.
     else if (name === 'name' && (value ?? rest[++at]) === lab) continue;
     // For `learn`, `--yes` would trust a lesson on the user's behalf.
     else if (SWITCHES.includes(name) || (verb === 'save' && name === 'yes'))
@@ -64,7 +69,8 @@ function longForm(word: string): string {
 }
 
 /**
- * Reports whether the command is read-only, and can therefore be interrupted if its caller disconnects. Other commands run to completion.
+ * Reports whether the command is read-only, and can therefore be interrupted if its caller disconnects. Other
+ * commands run to completion.
  */
 export function isInterruptible([verb = '', ...rest]: readonly string[]): boolean {
   return ['status', 'logs', 'why', 'trace'].includes(verb) || rest.includes('--watch=true');

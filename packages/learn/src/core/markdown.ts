@@ -1,6 +1,6 @@
 /**
- * Converts a lesson's Markdown into a tree of allowed elements. Pure. LEARN-1: no scripts, styles, event handlers or other attributes reach
- * the dashboard.
+ * Converts a lesson's Markdown into a tree of allowed elements. Pure. LEARN-1: no scripts, styles, event
+ * handlers or other attributes reach the dashboard.
  */
 import { TEXT_TAGS, type TextElement, type TextNode, textOf } from '@kubelab/ui-common/lesson';
 import { marked } from 'marked';
@@ -13,20 +13,23 @@ const DEPTH_MAX = 40;
 const DROPPED =
   /^(script|style|iframe|object|embed|svg|math|template|noscript|textarea|select|input|link|meta)$/;
 /**
- * For these elements, the tags are removed and the content is kept. An unknown tag that is not listed here is treated as a placeholder,
- * such as `<pod-name>`.
+ * For these elements, the tags are removed and the content is kept. An unknown tag that is not listed here is
+ * treated as a placeholder, such as `<pod-name>`.
  */
 const UNWRAPPED =
   /^(div|span|center|font|u|s|small|big|mark|section|article|figure|figcaption|picture|tfoot|button|form)$/;
 
 /**
- * A Unicode private-use character that marks an annotation such as `{{exec}}`. Markdown allows no text after a closing fence, so the
- * annotation is moved into the code block and prefixed with this character.
+ * A Unicode private-use character that marks an annotation such as `{{exec}}`. Markdown allows no text after
+ * a closing fence, so the annotation is moved into the code block and prefixed with this character.
  */
 const MARK = '\ue000';
 const MARKED_FENCE = /^([ \t>]*)(`{3,}|~{3,})[ \t]*\{\{([\w ]*)\}\}.*$/gm;
 const MARK_LINE = new RegExp(`\\n?[ \\t]*${MARK}([\\w ]*)\\n?$`);
-/** Matches HTML tags that need an empty line after them. Without it, the following Markdown would be parsed as HTML. */
+/**
+ * Matches HTML tags that need an empty line after them. Without it, the following Markdown would be parsed as
+ * HTML.
+ */
 const TAG_LINE = /^(.*<\/summary>|[ \t]*<(?:br ?\/?|\/?details)>)[ \t]*$/gim;
 
 export function parseMarkdown(text: string): TextNode[] {

@@ -1,4 +1,7 @@
-/** Finds the requirements of a lesson's scripts and commands. It only searches their text, so it can miss some. Pure. */
+/**
+ * Finds the requirements of a lesson's scripts and commands. It only searches their text, so it can miss
+ * some. Pure.
+ */
 
 export interface Needs {
   /** Requirements that no lab can meet, one sentence each. */
@@ -53,7 +56,10 @@ const PROGRAMS = called(
   'apt|apt-get|column|crictl|curl|dig|docker|envsubst|etcdctl|etcdutl|git|go|helm|jq|kustomize|' +
     'make|nano|openssl|pip3?|podman|python3?|scp|tree|unzip|uuidgen|vim?|wget|yq',
 );
-/** An image name can appear in a manifest, after `--image`, in `kubectl set image`, or in a variable such as IMAGE. */
+/**
+ * An image name can appear in a manifest, after `--image`, in `kubectl set image`, or in a variable such as
+ * IMAGE.
+ */
 const BEFORE_IMAGE = [
   /\bimage"?:[ \t]*/,
   /--image[= ]/,
@@ -63,7 +69,10 @@ const BEFORE_IMAGE = [
 const IMAGE_NAME = /["']?([a-z0-9][\w./:@-]{0,200})(?=["'\s,}]|$)/;
 const IMAGE = new RegExp(`(?:${BEFORE_IMAGE.join('|')})${IMAGE_NAME.source}`, 'gm');
 const BEFORE_URL = /(?:(?:curl|wget|git clone|repo add)\b[^\n|;]{0,200}?|-[fk] ['"]?)/;
-/** Matches a public URL with a path. A URL without a path usually points to a server that the lesson has set up itself. */
+/**
+ * Matches a public URL with a path. A URL without a path usually points to a server that the lesson has set
+ * up itself.
+ */
 const PUBLIC_URL = /https:\/\/([\w.-]{1,100}\.(?!(?:local|localhost|internal|svc)\b)[a-z]{2,10})\/\w/;
 const DOWNLOAD = new RegExp(BEFORE_URL.source + PUBLIC_URL.source, 'g');
 const ASSET = /(?<=[ =])(?:\.\/)?(assets\/[\w./-]{1,200})/g;
@@ -75,7 +84,10 @@ const PACKAGES: readonly (readonly [RegExp, string])[] = [
   [called('pip3?(?= install)'), 'packages from pip, which require network access'],
 ];
 
-/** Finds a lesson's requirements. `code` is everything that may be run or applied, and `prose` is the lesson's Markdown. */
+/**
+ * Finds a lesson's requirements. `code` is everything that may be run or applied, and `prose` is the lesson's
+ * Markdown.
+ */
 export function needsOf(code: string, prose: string): Needs {
   const commands = code.replaceAll(/^[ \t]*#.*$/gm, '').replaceAll('\\\n', ' ');
   const found = (pattern: RegExp, text: string) => [

@@ -22,8 +22,8 @@ export interface Progress {
 export const NO_PROGRESS: Progress = { version: PROGRESS_VERSION, lessons: {} };
 
 /**
- * Returns the key under which a step's progress is stored: the step's file name, or its title if it has no file. The step's number is not
- * used, because it changes when an earlier step is inserted.
+ * Returns the key under which a step's progress is stored: the step's file name, or its title if it has no
+ * file. The step's number is not used, because it changes when an earlier step is inserted.
  */
 export function stepKey({ text, title }: Page): string {
   return text ?? title;
@@ -34,8 +34,8 @@ export function progressOf({ lessons }: Progress, lesson: string, step: Page): S
 }
 
 /**
- * Returns the progress with `change` applied to the step. LEARN-3: once a step is passed, its record never changes, even if the learner
- * repeats the lesson.
+ * Returns the progress with `change` applied to the step. LEARN-3: once a step is passed, its record never
+ * changes, even if the learner repeats the lesson.
  */
 export function withStep(progress: Progress, lesson: string, step: Page, change: StepProgress): Progress {
   const before = progressOf(progress, lesson, step);

@@ -1,4 +1,7 @@
-/** Describes what a third-party lesson can do to the user's machine. It only searches text, so it can miss things. Pure. */
+/**
+ * Describes what a third-party lesson can do to the user's machine. It only searches text, so it can miss
+ * things. Pure.
+ */
 import { describeDriver, type LabPlan } from '@kubelab/lab/plan';
 
 export type Driver = LabPlan['driver'];
@@ -53,7 +56,8 @@ const ABILITIES: Readonly<Record<Driver, readonly string[]>> = {
 };
 
 /**
- * Returns the notice that is shown before the consent prompt. LEARN-5: a lesson cannot inject control characters or line breaks into it.
+ * Returns the notice that is shown before the consent prompt. LEARN-5: a lesson cannot inject control
+ * characters or line breaks into it.
  */
 export function riskNotice(lessons: readonly LessonFiles[], driver: Driver): string {
   const described = lessons.flatMap(({ title, folder, files }) => {
@@ -94,8 +98,8 @@ export function findRisks(files: LessonFiles['files']): string[] {
 }
 
 /**
- * Replaces control characters, including those that reverse or hide text. If the result is longer than `lengthMax`, replaces its middle
- * with an ellipsis.
+ * Replaces control characters, including those that reverse or hide text. If the result is longer than
+ * `lengthMax`, replaces its middle with an ellipsis.
  */
 export function oneLine(text: string, lengthMax = Infinity): string {
   const line = text.replaceAll(/\p{C}/gu, '?').replaceAll(/\s+/g, ' ');

@@ -2,7 +2,10 @@
 
 const STEPS_MAX = 100;
 
-/** The intro, a step or the finish. All fields after the title are file paths, relative to the lesson's folder. */
+/**
+ * The intro, a step or the finish. All fields after the title are file paths, relative to the lesson's
+ * folder.
+ */
 export interface Page {
   readonly kind: 'intro' | 'step' | 'finish';
   readonly title: string;
@@ -29,8 +32,8 @@ export interface Scenario {
   readonly title: string;
   readonly description: string;
   /**
-   * The lesson's pages. The first is always the intro and the last is always the finish page, even if they have no text. Step n is
-   * therefore `pages[n]`.
+   * The lesson's pages. The first is always the intro and the last is always the finish page, even if they
+   * have no text. Step n is therefore `pages[n]`.
    */
   readonly pages: readonly Page[];
   readonly assets: readonly Asset[];
@@ -41,8 +44,8 @@ export interface Scenario {
 type Fields = Readonly<Record<string, unknown>>;
 
 /**
- * Parses `index.json`. If a field is invalid, the error includes its name. Unknown fields are ignored, because they configure Killercoda's
- * own UI.
+ * Parses `index.json`. If a field is invalid, the error includes its name. Unknown fields are ignored,
+ * because they configure Killercoda's own UI.
  */
 export function parseScenario(text: string, fallbackTitle: string): Scenario {
   const top = fieldsOf(JSON.parse(text), 'the file');
@@ -119,7 +122,10 @@ function listOf(value: unknown, place: string): readonly unknown[] {
   return value;
 }
 
-/** Reads a string field as a single line. Control characters are replaced with spaces, because titles are printed on terminals. */
+/**
+ * Reads a string field as a single line. Control characters are replaced with spaces, because titles are
+ * printed on terminals.
+ */
 function lineOf(fields: Fields, name: string, prefix: string): string | undefined {
   const value = fields[name] ?? '';
   if (typeof value !== 'string') throw new Error(`${prefix}${name} is not a string`);

@@ -1,4 +1,7 @@
-/** Extracts the hint, the solution and the commands from a step's text, for steps without separate files for them. Pure. */
+/**
+ * Extracts the hint, the solution and the commands from a step's text, for steps without separate files for
+ * them. Pure.
+ */
 import { type TextElement, type TextNode, textOf } from '@kubelab/ui-common/lesson';
 import { elementsOf } from './markdown.ts';
 import type { Page } from './scenario.ts';
@@ -10,15 +13,24 @@ const SUMMARIES: Readonly<Record<Help, RegExp>> = {
   hint: /hint|\btip/i,
 };
 const SHELL = /^(bash|sh|shell|zsh|console)$/;
-/** Matches the language tag of a plain-text code block. Outside a solution, such blocks usually show output rather than commands. */
+/**
+ * Matches the language tag of a plain-text code block. Outside a solution, such blocks usually show output
+ * rather than commands.
+ */
 const PLAIN = /^(|plain|text)$/;
 const APPLIED_FILE = /\b(?:apply|create|replace)\b[^\n|;&]{0,100}? -f ([\w./~-]{1,200}\.ya?ml)(?=\s|$)/;
 const EDITED_FILE = /^[ \t]*(?:vim?|nano) ([\w./~-]{1,200}\.ya?ml)\s*(?![^])/m;
-/** --force recreates immutable objects such as Pods. Without --timeout, kubectl would not wait for the deletion to finish. */
+/**
+ * --force recreates immutable objects such as Pods. Without --timeout, kubectl would not wait for the
+ * deletion to finish.
+ */
 const APPLY = 'kubectl apply --force --grace-period=1 --timeout=40s -f -';
 const EDITOR = /^[ \t]*(?:#|vim? |nano ).*$/gm;
 
-/** Reports whether the element is a <details> element whose summary announces the given kind of help (a hint or a solution). */
+/**
+ * Reports whether the element is a <details> element whose summary announces the given kind of help (a hint
+ * or a solution).
+ */
 export function isHelp(element: TextElement, help: Help): boolean {
   if (element.tag !== 'details') return false;
   const summary = elementsOf(element.children, ({ tag }) => tag === 'summary').map(textOf)[0] ?? '';
@@ -33,8 +45,9 @@ export function helpIn(text: readonly TextNode[], help: Help): TextNode[] {
 }
 
 /**
- * Returns the commands that a learner would run. These are the code marked `{{exec}}`, and the shell blocks and manifests in a solution. If
- * a step has no `{{exec}}` code outside <details> elements, its unmarked code blocks are included too. Code in hints is never included.
+ * Returns the commands that a learner would run. These are the code marked `{{exec}}`, and the shell blocks
+ * and manifests in a solution. If a step has no `{{exec}}` code outside <details> elements, its unmarked code
+ * blocks are included too. Code in hints is never included.
  */
 export function commandsIn(text: readonly TextNode[], kind: Page['kind'] = 'step'): string[] {
   const isFolded = ({ tag }: TextElement) => tag === 'details';
@@ -65,8 +78,9 @@ export function commandsIn(text: readonly TextNode[], kind: Page['kind'] = 'step
 }
 
 /**
- * Guesses which file the learner would save a manifest to. The first choice is a file that the preceding command opens in an editor, if a
- * later command uses it. The second choice is a file that the next code block applies but does not create.
+ * Guesses which file the learner would save a manifest to. The first choice is a file that the preceding
+ * command opens in an editor, if a later command uses it. The second choice is a file that the next code
+ * block applies but does not create.
  */
 function fileFor(before: string, later: readonly string[]): string | undefined {
   const [, edited] = EDITED_FILE.exec(before) ?? [];

@@ -1,4 +1,7 @@
-/** Formats a lesson's text for a terminal. Commands get their own lines and are never wrapped, so that they can be copied. Pure. */
+/**
+ * Formats a lesson's text for a terminal. Commands get their own lines and are never wrapped, so that they
+ * can be copied. Pure.
+ */
 import { table } from '@kubelab/inspect/plain-text';
 import { type TextElement, type TextNode, textOf } from '@kubelab/ui-common/lesson';
 import { elementsOf } from './markdown.ts';
@@ -47,7 +50,8 @@ function block(element: TextElement, columns: number): string {
         .join('\n');
     default: {
       const text = terminalText(children, columns);
-      // A terminal cannot open links. So if a paragraph consists only of a link to a short code excerpt, the excerpt is printed below it.
+      // A terminal cannot open links. So if a paragraph consists only of a link to a short code excerpt, the
+      // excerpt is printed below it.
       const [only] = tag === 'p' && children.length === 1 ? within(/^a$/) : [];
       const code = only?.source?.text;
       if (code !== undefined && code.split('\n').length <= SOURCE_LINES_MAX)

@@ -1,4 +1,7 @@
-/** Implements `kubelab` and `ssh` inside a lesson. `client.ts kubelab|ssh ARGS…` asks the tutor to run the command, and relays its I/O. */
+/**
+ * Implements `kubelab` and `ssh` inside a lesson. `client.ts kubelab|ssh ARGS…` asks the tutor to run the
+ * command, and relays its I/O.
+ */
 import { once } from 'node:events';
 import { connect, type Socket } from 'node:net';
 import { hostname } from 'node:os';

@@ -1,9 +1,10 @@
 #!/bin/sh
-# Sets up the nodes and the StorageClass that Killercoda's scenarios expect, after a reset. Usage: cluster.sh 1node|2nodes
+# Sets up the nodes and the StorageClass that Killercoda's scenarios expect, after a reset. Usage: cluster.sh
+# 1node|2nodes
 set -e
 if [ "$1" = 1node ]; then
-  # Delete the node, because a cordoned node would still run DaemonSet pods. Its kubelet does not register the node again, and the next
-  # reset restores the Node object.
+  # Delete the node, because a cordoned node would still run DaemonSet pods. Its kubelet does not register the
+  # node again, and the next reset restores the Node object.
   kubectl delete node node01
 else
   kubectl taint node controlplane node-role.kubernetes.io/control-plane:NoSchedule

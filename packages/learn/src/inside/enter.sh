@@ -1,7 +1,8 @@
 #!/bin/sh
 # Runs a command on a node as the lesson's restricted root user. Usage: enter.sh COMMAND...
-# A node has its own files, but shares the host's devices and kernel. This script hides the host's devices from the command, makes the
-# kernel settings read-only, and drops the capabilities that could undo these restrictions.
+# A node has its own files, but shares the host's devices and kernel. This script hides the host's devices
+# from the command, makes the kernel settings read-only, and drops the capabilities that could undo these
+# restrictions.
 set -e
 if [ -e "${0%/*}/needs-allowlist" ] && [ ! -e /run/kubelab/allowlist ]; then
   echo "The node is still starting." >&2
@@ -21,8 +22,8 @@ for link in "$own"/kit/bound/*; do
   [ -e "$place" ] || : >"$place"
   mount --bind "$link" "$place"
 done
-# Give the lesson private folders at these paths, except on a node with systemd. Such a node is a container, and its units and SSH sessions
-# must see the same files as the lesson.
+# Give the lesson private folders at these paths, except on a node with systemd. Such a node is a container,
+# and its units and SSH sessions must see the same files as the lesson.
 [ -e $own/kit/has-systemd ] || for folder in root home opt tmp var/tmp; do
   [ -d /$folder ] || mkdir -p /$folder
   mount --bind $own/files/$folder /$folder

@@ -1,5 +1,5 @@
-# Wraps kubectl so that commands that need a running pod wait for it. --verify needs this, because it runs code blocks faster than a reader
-# would.
+# Wraps kubectl so that commands that need a running pod wait for it. --verify needs this, because it runs
+# code blocks faster than a reader would.
 # shellcheck shell=bash
 kubectl() {
   [[ " $* " =~ \ (exec|logs|cp|wait)\  ]] || { command kubectl "$@"; return; }

@@ -1,7 +1,7 @@
 /**
- * Relays messages between clients on the lesson's first node and the tutor (the host process that serves lessons). Clients connect to a
- * Unix socket, and the relay talks to the tutor over stdin and stdout. Each JSON line is tagged with the client's ID, so that replies reach
- * the right client.
+ * Relays messages between clients on the lesson's first node and the tutor (the host process that serves
+ * lessons). Clients connect to a Unix socket, and the relay talks to the tutor over stdin and stdout. Each
+ * JSON line is tagged with the client's ID, so that replies reach the right client.
  */
 import { rmSync } from 'node:fs';
 import { createServer, type Socket } from 'node:net';

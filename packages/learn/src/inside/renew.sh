@@ -4,8 +4,9 @@
 set -e
 lesson=${0%/kit/*}
 
-# Kill the processes that were started with KUBELAB_LESSON set. Terminals must stay open, because a lesson may be started from one. A
-# terminal's shell is not killed, because only its child processes start with that variable.
+# Kill the processes that were started with KUBELAB_LESSON set. Terminals must stay open, because a lesson may
+# be started from one. A terminal's shell is not killed, because only its child processes start with that
+# variable.
 # shellcheck disable=SC2013 # the paths have no spaces
 for environ in $(grep -ls KUBELAB_LESSON=1 /proc/[0-9]*/environ); do
   pid=${environ#/proc/}
@@ -31,8 +32,8 @@ done
 chmod 1777 "$files/tmp" "$files/var/tmp"
 mkdir -p /home /opt /var/tmp /mnt /srv /etc/kubernetes/manifests
 
-# Lessons also create static pods and folders such as /data. To find them, the node's original entries are recorded in a file before the
-# first lesson. That file is discarded when the node's image changes.
+# Lessons also create static pods and folders such as /data. To find them, the node's original entries are
+# recorded in a file before the first lesson. That file is discarded when the node's image changes.
 first=/var/lib/lesson-first-files
 list() {
   find / /mnt /srv /etc/kubernetes/manifests -mindepth 1 -maxdepth 1

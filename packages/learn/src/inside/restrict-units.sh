@@ -1,11 +1,12 @@
 #!/bin/sh
-# Applies the restrictions of enter.sh to a node's systemd services, because a lesson can also run commands through its own units, cron and
-# SSH.
+# Applies the restrictions of enter.sh to a node's systemd services, because a lesson can also run commands
+# through its own units, cron and SSH.
 set -e
 units=/usr/local/lib/systemd/system
 [ ! -e $units/restricted ] || exit 0
 
-# These services need the node's full privileges. For each, an empty drop-in file overrides the file of the same name in service.d.
+# These services need the node's full privileges. For each, an empty drop-in file overrides the file of the
+# same name in service.d.
 for unit in containerd kubelet kubelab-node systemd-journald; do
   mkdir -p $units/$unit.service.d
   : >$units/$unit.service.d/50-lesson.conf

@@ -5,8 +5,8 @@ script=$(mktemp "/run/lesson/runs/$1.XXXXXX")
 cat >"$script"
 exec </dev/null
 
-# Foreground, solution and block scripts behave as if they were typed in the terminal: later scripts and new terminals inherit their
-# variables, aliases and working directory.
+# Foreground, solution and block scripts behave as if they were typed in the terminal: later scripts and new
+# terminals inherit their variables, aliases and working directory.
 typed='shopt -s expand_aliases
 _own=$(compgen -v)
 _keep() {
@@ -21,7 +21,8 @@ _keep() {
 trap "_keep >/run/lesson/runs/session 2>/dev/null" EXIT
 . "$0"'
 
-# Output goes to a file, so that background processes can keep writing after the process that reads this script's output has exited.
+# Output goes to a file, so that background processes can keep writing after the process that reads this
+# script's output has exited.
 case $1 in
   verify) timeout -k 2 "$2" bash "$script" >"$script.out" 2>"$script.err" ;;
   background) bash "$script" >"$script.out" 2>&1 ;;

@@ -1,5 +1,6 @@
 #!/bin/sh
-# Opens, resizes or hangs up the terminal of a lesson's shell. Usage: terminal.sh ID open [COMMAND] | size COLUMNS ROWS | end
+# Opens, resizes or hangs up the terminal of a lesson's shell. Usage: terminal.sh ID open [COMMAND] | size
+# COLUMNS ROWS | end
 export note="/run/lesson-terminal-$1" kit="${0%/*}" line="$3"
 case $2 in
   open)

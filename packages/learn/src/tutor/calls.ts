@@ -1,4 +1,7 @@
-/** Handles the tutor's requests from the dashboard and from commands inside the lab. Both use the dashboard's channel protocol. */
+/**
+ * Handles the tutor's requests from the dashboard and from commands inside the lab. Both use the dashboard's
+ * channel protocol.
+ */
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import type { Readable } from 'node:stream';
@@ -13,8 +16,8 @@ import { addTrusted } from '../records.ts';
 import type { ViewFeed } from './view-feed.ts';
 
 /**
- * Handles a button press in the lesson pane. `button` is a `kubelab learn` subcommand or a lesson name. Returns false if the step's check
- * fails.
+ * Handles a button press in the lesson pane. `button` is a `kubelab learn` subcommand or a lesson name.
+ * Returns false if the step's check fails.
  */
 export type Press = (
   pressed: { readonly button: string; readonly skips: boolean },
@@ -23,7 +26,10 @@ export type Press = (
 
 export interface Tutor {
   readonly lab: OpenLab;
-  /** The command line that starts `kubelab` on the host. It is used to run the `kubelab` commands that the user types inside the lab. */
+  /**
+   * The command line that starts `kubelab` on the host. It is used to run the `kubelab` commands that the
+   * user types inside the lab.
+   */
   readonly kubelab: readonly string[];
   readonly press: Press;
   readonly feed: ViewFeed;
@@ -32,18 +38,18 @@ export interface Tutor {
 /** A client of the tutor: either the dashboard or the relay inside the lab. */
 export interface Caller {
   /**
-   * Whether this caller may approve running a lesson. Only the dashboard's user may, because a call from inside the lab could come from a
-   * lesson's own script.
+   * Whether this caller may approve running a lesson. Only the dashboard's user may, because a call from
+   * inside the lab could come from a lesson's own script.
    */
   readonly mayConsent: boolean;
   /**
-   * The encoding of event text. The dashboard receives UTF-8 text. The relay inside the lab receives raw bytes as `latin1`, one character
-   * per byte.
+   * The encoding of event text. The dashboard receives UTF-8 text. The relay inside the lab receives raw
+   * bytes as `latin1`, one character per byte.
    */
   readonly encoding: 'utf8' | 'latin1';
   /**
-   * Sends an event, and resolves when the connection can take more data. For an `end` event, `text` is empty on success, and otherwise the
-   * exit code or an error message.
+   * Sends an event, and resolves when the connection can take more data. For an `end` event, `text` is empty
+   * on success, and otherwise the exit code or an error message.
    */
   send(event: {
     readonly id: number;

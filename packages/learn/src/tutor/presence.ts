@@ -1,6 +1,6 @@
 /**
- * Each lab has one tutor process. The tutor keeps touching its PID file to show that it is alive, because a PID may be reused after a
- * reboot.
+ * Each lab has one tutor process. The tutor keeps touching its PID file to show that it is alive, because a
+ * PID may be reused after a reboot.
  */
 import { spawn } from 'node:child_process';
 import { mkdirSync, openSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
@@ -10,8 +10,8 @@ import { type LabFolder, labHome } from '@kubelab/lab';
 import { isRunning, playerFolder } from '../records.ts';
 
 /**
- * This environment variable is set for the tutor and the commands that it runs. It makes hints show commands in the form that the user
- * types inside the lab.
+ * This environment variable is set for the tutor and the commands that it runs. It makes hints show commands
+ * in the form that the user types inside the lab.
  */
 export const WITHIN_LESSON = 'KUBELAB_WITHIN_LESSON';
 

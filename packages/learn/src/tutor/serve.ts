@@ -1,7 +1,7 @@
 /**
- * The tutor is a host process that handles lesson requests from the dashboard and from commands inside the lab. Instead of listening on a
- * port, it connects to the dashboard and to the first node. It therefore works wherever `kubelab shell` does, even while the API server is
- * down.
+ * The tutor is a host process that handles lesson requests from the dashboard and from commands inside the
+ * lab. Instead of listening on a port, it connects to the dashboard and to the first node. It therefore works
+ * wherever `kubelab shell` does, even while the API server is down.
  */
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';

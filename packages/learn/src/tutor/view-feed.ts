@@ -1,4 +1,7 @@
-/** Sends every change in the lesson to the open dashboards. While at least one dashboard is open, it also runs the current step's check. */
+/**
+ * Sends every change in the lesson to the open dashboards. While at least one dashboard is open, it also runs
+ * the current step's check.
+ */
 import { setTimeout as delay } from 'node:timers/promises';
 import { errorMessage, harmless } from '@kubelab/component-base';
 import type { OpenLab } from '@kubelab/lab';
@@ -19,7 +22,10 @@ export class ViewFeed {
     this.#lab = lab;
   }
 
-  /** Subscribes to lesson changes: `send` is called with a `LessonView` as JSON. Returns a function that unsubscribes. */
+  /**
+   * Subscribes to lesson changes: `send` is called with a `LessonView` as JSON. Returns a function that
+   * unsubscribes.
+   */
   subscribe(send: (view: string) => void): () => void {
     this.#pages.add(send);
     this.#seen = undefined;

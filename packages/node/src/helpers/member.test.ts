@@ -17,7 +17,8 @@ test('the node\'s DNS server starts and logs as "dns" even if kube-proxy and the
     'secure-port=0',
     'upstream=127.0.0.1:1',
   ];
-  // Only the DNS helper is given a kubeconfig. The other helpers therefore fail before they change anything on the machine.
+  // Only the DNS helper is given a kubeconfig. The other helpers therefore fail before they change anything
+  // on the machine.
   const words = [join(import.meta.dirname, 'main.ts'), ...dns.map((word) => `--dns-arg=${word}`)];
   const child = spawn(process.execPath, words, { stdio: ['ignore', 'ignore', 'pipe'] });
   try {

@@ -56,9 +56,9 @@ const flags = {
 } as const satisfies FlagSpecs;
 
 /**
- * Runs a node's kube-proxy, DNS and ingress controller in one process, to save memory and startup time. Each has its own identity,
- * connection, metrics port and log name. This process is separate from the node's main process, because all pods are killed if the main
- * process exits.
+ * Runs a node's kube-proxy, DNS and ingress controller in one process, to save memory and startup time. Each
+ * has its own identity, connection, metrics port and log name. This process is separate from the node's main
+ * process, because all pods are killed if the main process exits.
  */
 export const helpers: ComponentOptions<typeof flags> = {
   name: 'node-helpers',
@@ -107,8 +107,8 @@ async function startProxy(context: Context): Promise<void> {
 }
 
 /**
- * Runs each helper only while its stand-in pod is on this node. For example, the helper that enforces NetworkPolicies runs while the node
- * has a kindnet pod.
+ * Runs each helper only while its stand-in pod is on this node. For example, the helper that enforces
+ * NetworkPolicies runs while the node has a kindnet pod.
  */
 async function followPods(context: Context): Promise<void> {
   const { builtInPods, networkPolicies } = await import('@kubelab/kube-proxy');
@@ -158,7 +158,10 @@ async function runHelper<S extends FlagSpecs>(
   log.info('stopped');
 }
 
-/** Retries a helper that cannot start, for example because a pod uses its port. The other helpers keep running. */
+/**
+ * Retries a helper that cannot start, for example because a pod uses its port. The other helpers keep
+ * running.
+ */
 async function startHelper<S extends FlagSpecs>(
   helper: ComponentOptions<S>,
   words: readonly string[],

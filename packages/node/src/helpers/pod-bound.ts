@@ -2,8 +2,9 @@
 export type RunHelper = (signal: AbortSignal) => Promise<void>;
 
 /**
- * Runs a helper, such as the DNS server, for as long as this node has a pod that represents it. The helper restarts when a new such pod
- * appears, and stops when the last one is removed. All of these pods share one helper, because it listens on the node's address.
+ * Runs a helper, such as the DNS server, for as long as this node has a pod that represents it. The helper
+ * restarts when a new such pod appears, and stops when the last one is removed. All of these pods share one
+ * helper, because it listens on the node's address.
  */
 export class PodBoundHelper {
   readonly #run: RunHelper;
@@ -16,8 +17,8 @@ export class PodBoundHelper {
   }
 
   /**
-   * Keeps the helper in step with the Pod objects that stand for it on this node, whose UIDs are in `uids`. A new pod starts or restarts
-   * the helper, and an empty list stops it.
+   * Keeps the helper in step with the Pod objects that stand for it on this node, whose UIDs are in `uids`. A
+   * new pod starts or restarts the helper, and an empty list stops it.
    */
   follow(uids: readonly string[]): void {
     const hasNewPod = uids.some((uid) => !this.#uids.has(uid));

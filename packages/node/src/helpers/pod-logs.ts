@@ -18,7 +18,9 @@ export function mirrorPodLog(component: string, nodeName: string): string {
   return `/var/log/containers/${pod}_kube-system_${component}-${id}.log`;
 }
 
-/** Returns the log file of a built-in pod's container, which prints nothing. The kubelet links and removes it. */
+/**
+ * Returns the log file of a built-in pod's container, which prints nothing. The kubelet links and removes it.
+ */
 export function builtInPodLog({ name, uid, container, restartCount }: BuiltInPod): string {
   return `/var/log/pods/kube-system_${name}_${uid}/${container}/${restartCount}.log`;
 }

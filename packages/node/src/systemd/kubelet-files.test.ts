@@ -33,8 +33,9 @@ test('every setting of the kubelet is either in its environment or in one of its
   const inFiles = Object.keys(settings).filter(
     (flag) => !environment.includes(`_KUBELET_${flag.replaceAll('-', '_').toUpperCase()}=`),
   );
-  // When you add a kubelet flag, either pass it in the environment, or add it to both config.yaml and this list. --master is an exception:
-  // it is in this list but not in config.yaml, because the kubeconfig holds the server's address.
+  // When you add a kubelet flag, either pass it in the environment, or add it to both config.yaml and this
+  // list. --master is an exception: it is in this list but not in config.yaml, because the kubeconfig holds
+  // the server's address.
   const expected = `kubeconfig master hostname-override address port container-runtime-endpoint cluster-dns cluster-domain client-ca-file
     tls-cert-file tls-private-key-file node-lease-duration-seconds node-status-update-frequency pod-manifest-path feature-gates pod-cidr
     eviction-hard eviction-pressure-transition-period image-gc-high-threshold cgroup-root`;

@@ -1,4 +1,6 @@
-/** The kubelet's unit and configuration, in the places where kubeadm and Kubernetes' packages put them. Pure. */
+/**
+ * The kubelet's unit and configuration, in the places where kubeadm and Kubernetes' packages put them. Pure.
+ */
 import { shellQuote } from '@kubelab/component-base/shell-quote';
 import { type FlagValues, KUBELET_KUBECONFIG, settingsFor } from '@kubelab/lab/plan';
 import type { ProcessWords } from '@kubelab/lab/self';
@@ -36,8 +38,8 @@ ExecStart=/usr/bin/kubelet $KUBELET_KUBECONFIG_ARGS $KUBELET_CONFIG_ARGS $KUBELE
 `;
 
 /**
- * Returns the kubelet's systemd unit and configuration files. `settings` are the flags that the kubelet would get on a node without
- * systemd. `extraArgs` are the user's flags, as `name=value`.
+ * Returns the kubelet's systemd unit and configuration files. `settings` are the flags that the kubelet would
+ * get on a node without systemd. `extraArgs` are the user's flags, as `name=value`.
  */
 export function kubeletFiles(
   settings: FlagValues,
@@ -45,7 +47,8 @@ export function kubeletFiles(
   program: ProcessWords,
 ): Files {
   const name = String(settings['hostname-override']);
-  // Quote each flag, because systemd splits `KUBELET_KUBEADM_ARGS` into arguments and removes one level of quotes from each.
+  // Quote each flag, because systemd splits `KUBELET_KUBEADM_ARGS` into arguments and removes one level of
+  // quotes from each.
   const args = [`hostname-override=${name}`, ...extraArgs].map((text) => shellQuote(`--${text}`)).join(' ');
   return {
     '/usr/bin/kubelet': `#!/bin/bash
@@ -61,8 +64,8 @@ exec -a "$0" ${[program.command, ...program.args].map(shellQuote).join(' ')} "$@
 }
 
 /**
- * The flags that have no field in `config.yaml`, and are therefore passed as environment variables. Do not pass other flags that way,
- * because the environment overrides `config.yaml` and would hide the user's edits.
+ * The flags that have no field in `config.yaml`, and are therefore passed as environment variables. Do not
+ * pass other flags that way, because the environment overrides `config.yaml` and would hide the user's edits.
  */
 const OWN_FLAGS = new Set([
   'node-ip',
@@ -80,7 +83,9 @@ const OWN_FLAGS = new Set([
   'missing-cgroup-controllers',
 ]);
 
-/** Returns a shell script that exports the kubelet's kubelab-specific settings, and the variables in `others`. */
+/**
+ * Returns a shell script that exports the kubelet's kubelab-specific settings, and the variables in `others`.
+ */
 export function kubeletEnvironment(
   settings: FlagValues,
   others: Readonly<Record<string, string | undefined>>,

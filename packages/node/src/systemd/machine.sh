@@ -1,18 +1,20 @@
 #!/bin/bash
 # Manages the configuration of a node with systemd.
 #   machine.sh install           installs the lab's default files
-#   machine.sh save              prints the configuration as a base64 archive; identical configurations give identical archives
-#   machine.sh restore MOUNT...  restores the archive from stdin, skips the given host mounts, and prints the changed paths
+#   machine.sh save              prints the configuration as a base64 archive; identical configurations give
+#                                identical archives
+#   machine.sh restore MOUNT...  restores the archive from stdin, skips the given host mounts, and prints the
+#                                changed paths
 # KUBELAB_ROOT replaces the root folder in tests.
 set -e -o pipefail
 export LC_ALL=C
 cd "${KUBELAB_ROOT:-/}"
 wanted=run/kubelab/defaults
-# A copy of the default files as they were last installed, used to detect edits. It is kept on the node's volume, as are some of the files
-# themselves.
+# A copy of the default files as they were last installed, used to detect edits. It is kept on the node's
+# volume, as are some of the files themselves.
 installed=var/lib/kubelab/defaults
-# This marker file is missing after the container has been recreated. Without it, missing default files are reinstalled instead of being
-# treated as deleted by the user.
+# This marker file is missing after the container has been recreated. Without it, missing default files are
+# reinstalled instead of being treated as deleted by the user.
 mark=etc/kubelab-installed
 # This file lists the units that were not running when the node was saved.
 stopped=run/kubelab/stopped-units
@@ -37,7 +39,8 @@ install_defaults() {
       continue
     fi
     mkdir -p "${file%/*}"
-    # The owner is not copied, because chown fails in a folder that a virtual machine shares with the host through sshfs.
+    # The owner is not copied, because chown fails in a folder that a virtual machine shares with the host
+    # through sshfs.
     cp --preserve=mode,timestamps "$wanted/$file" "$file"
     # The file must be on disk before its copy in $installed, or its loss would count as an edit.
     [ ! -f "$file" ] || sync "$file"
@@ -47,7 +50,8 @@ install_defaults() {
   : >$mark
 }
 
-# Waits until the node has booted, and records which units are stopped. A unit that is crash-looping counts as running.
+# Waits until the node has booted, and records which units are stopped. A unit that is crash-looping counts as
+# running.
 record_units() {
   for _ in {1..600}; do
     case $(systemctl is-system-running 2>/dev/null) in running | degraded) break ;; *) sleep 0.2 ;; esac
@@ -70,7 +74,8 @@ describe() {
   { find_saved -printf '%p\t%y %m %U %l\n' && find_saved -type f -exec sha256sum {} + | sed -E 's/^(\S+)  (.*)/\2\t\1/'; } | sort
 }
 
-# Restores one path from the extracted archive in $old, or deletes the path if the archive does not contain it.
+# Restores one path from the extracted archive in $old, or deletes the path if the archive does not contain
+# it.
 restore_path() {
   if [ -d "$old/$1" ] && [ ! -L "$old/$1" ]; then
     [ -d "$1" ] && [ ! -L "$1" ] || { rm -f "$1" && mkdir -p "$1"; }
@@ -94,13 +99,14 @@ restore() {
     echo "$path"
   done)
   [ -n "$changed" ] || return 0
-  # Stop the kubelet, so that it does not see a partial restore. Restarting it also resets the back-off of crash-looping static pods.
+  # Stop the kubelet, so that it does not see a partial restore. Restarting it also resets the back-off of
+  # crash-looping static pods.
   systemctl stop kubelet 2>/dev/null || true
   while read -r path; do restore_path "$path"; done <<<"$changed"
   # Reinstall the defaults, because the lab's certificates or settings may be newer than the save.
   install_defaults
-  # Restart the control plane if its files have changed. It reads them only at startup, and its caches are stale if etcd gets a different
-  # data folder.
+  # Restart the control plane if its files have changed. It reads them only at startup, and its caches are
+  # stale if etcd gets a different data folder.
   ! grep -qP '^etc/kubernetes/(pki/|manifests/(etcd|kube-)|(scheduler|controller-manager)\.conf$)' <<<"$changed" ||
     pkill -KILL -f '^[^ ]*/etc/kubelab-members/' || true
   systemctl daemon-reload

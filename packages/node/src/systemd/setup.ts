@@ -33,8 +33,8 @@ export async function setUpSystemd(
   await keepOnVolume(data);
   await installSshKeys(flags['config-dir']);
   const { PATH, NODE_COMPILE_CACHE, MALLOC_ARENA_MAX, MALLOC_MMAP_THRESHOLD_ } = process.env;
-  // Pass the snapshotter as an environment variable, because the kubelet imports images with ctr, and ctr does not read containerd's
-  // configuration.
+  // Pass the snapshotter as an environment variable, because the kubelet imports images with ctr, and ctr
+  // does not read containerd's configuration.
   const variables = {
     PATH,
     NODE_COMPILE_CACHE,
@@ -59,16 +59,16 @@ export async function setUpSystemd(
 }
 
 /**
- * Installs the CNI files for the pod network. containerd watches the CNI folder, so containerd can be started earlier, before the node has
- * a pod CIDR.
+ * Installs the CNI files for the pod network. containerd watches the CNI folder, so containerd can be started
+ * earlier, before the node has a pod CIDR.
  */
 export async function installPodNetwork(podCidr: string): Promise<void> {
   await installDefaults(await bridgeFiles(STANDARD_CNI, podCidr));
 }
 
 /**
- * Stores `/etc/kubernetes` and the machine ID on the node's volume, so that they persist when its container is replaced. The machine ID
- * matters because journald names its log folder after it.
+ * Stores `/etc/kubernetes` and the machine ID on the node's volume, so that they persist when its container
+ * is replaced. The machine ID matters because journald names its log folder after it.
  */
 async function keepOnVolume(data: string): Promise<void> {
   await writeFile('/etc/machine-id', await readFile(await ownMachineId(data)));
@@ -90,7 +90,10 @@ async function installSshKeys(config: string): Promise<void> {
   await writeFile(join(SSH_FOLDER, 'known_hosts'), `* ${await install('host')}`);
 }
 
-/** Returns the kubelet's kubeconfig, certificates and keys. As with kubeadm, one file contains both the client certificate and its key. */
+/**
+ * Returns the kubelet's kubeconfig, certificates and keys. As with kubeadm, one file contains both the client
+ * certificate and its key.
+ */
 async function credentialFiles(config: string): Promise<Files> {
   const read = (file: string) => readFile(join(config, file), 'utf8');
   const client = `${CERT_DIR}/kubelet-client-current.pem`;

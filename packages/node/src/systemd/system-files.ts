@@ -22,8 +22,8 @@ GlobalKnownHostsFile /etc/ssh/ssh_known_hosts ${SSH_FOLDER}/known_hosts
 };
 
 /**
- * Returns the file that lists sshd's listen addresses, excluding link-local ones. The addresses may change at every boot, so the file is
- * kept outside `/etc/ssh`, where a reset would restore an outdated copy.
+ * Returns the file that lists sshd's listen addresses, excluding link-local ones. The addresses may change at
+ * every boot, so the file is kept outside `/etc/ssh`, where a reset would restore an outdated copy.
  */
 export function sshAddressFiles(addresses: readonly NetworkInterfaceInfo[]): Files {
   const lines = addresses
@@ -42,7 +42,10 @@ StartLimitInterval=0
 RestartSec=1
 `;
 
-/** Returns the files that are rewritten at every boot. `runtimeEnv` contains the container runtime's proxies and certificate folders. */
+/**
+ * Returns the files that are rewritten at every boot. `runtimeEnv` contains the container runtime's proxies
+ * and certificate folders.
+ */
 export function bootFiles(runtimeEnv: Readonly<Record<string, string | undefined>>): Files {
   const variables = Object.entries(runtimeEnv).flatMap(([name, value]) =>
     value ? `${name}=${JSON.stringify(value)}\n` : [],
@@ -50,9 +53,11 @@ export function bootFiles(runtimeEnv: Readonly<Record<string, string | undefined
   return {
     // Turn the watchdog off, because the watchdog device belongs to the host (SYSTEMD-1).
     //
-    // Keep the stop timeout short, because a shutdown waits for the whole timeout if a pod's process ignores SIGTERM.
+    // Keep the stop timeout short, because a shutdown waits for the whole timeout if a pod's process ignores
+    // SIGTERM.
     '/run/systemd/system.conf.d/kubelab.conf': '[Manager]\nRebootWatchdogSec=off\nDefaultTimeoutStopSec=5s\n',
-    // journald must not read the kernel log or change the audit settings, because both belong to the host (SYSTEMD-1).
+    // journald must not read the kernel log or change the audit settings, because both belong to the host
+    // (SYSTEMD-1).
     '/run/systemd/journald.conf.d/kubelab.conf':
       '[Journal]\nStorage=persistent\nSystemMaxUse=64M\nReadKMsg=no\nAudit=\n',
     '/run/systemd/system/kubelab-node.service': NODE_UNIT,

@@ -14,7 +14,10 @@ export function describeEntry({ index, term, type, data }: Entry): string {
   return `${index}/${term}${text === '' ? '' : ` ${text}`}`;
 }
 
-/** Formats a configuration change in the scripts' notation: `+` adds a voter, `~` adds a learner, and `-` removes a member. */
+/**
+ * Formats a configuration change in the scripts' notation: `+` adds a voter, `~` adds a learner, and `-`
+ * removes a member.
+ */
 export function describeChange({ steps, transition }: ConfChange): string {
   if (steps.length === 0) return 'leave joint';
   const signs = { 'add-voter': '+', 'add-learner': '~', remove: '-' };

@@ -1,6 +1,6 @@
 /**
- * Checks Raft's safety properties (Raft §5, figure 3) across the whole cluster. The checks cover everything that any member has ever
- * written or applied, even before a restart.
+ * Checks Raft's safety properties (Raft §5, figure 3) across the whole cluster. The checks cover everything
+ * that any member has ever written or applied, even before a restart.
  */
 import { assert } from '../assert.ts';
 import type { Entry, NodeId, Ready, Status } from '../index.ts';
@@ -9,7 +9,10 @@ import type { Member } from './member.ts';
 interface Watched {
   raft: Member['raft'];
   status: Status;
-  /** The member's log, rebuilt from the entries in its Readies and keyed by index. It includes compacted entries. */
+  /**
+   * The member's log, rebuilt from the entries in its Readies and keyed by index. It includes compacted
+   * entries.
+   */
   log: Map<number, Entry>;
 }
 
@@ -18,8 +21,8 @@ export class Invariants {
   /** The content of each entry and the term of its predecessor, keyed by `index/term`. */
   readonly #known = new Map<string, { text: string; prevTerm: number }>();
   /**
-   * All entries that any state machine has applied, by index. `byTerm` is the term of the member that applied the entry first, so the entry
-   * was committed in that term or earlier.
+   * All entries that any state machine has applied, by index. `byTerm` is the term of the member that applied
+   * the entry first, so the entry was committed in that term or earlier.
    */
   readonly applied = new Map<number, { term: number; text: string; byTerm: number }>();
   readonly #watched = new Map<NodeId, Watched>();
@@ -50,7 +53,10 @@ export class Invariants {
     }
   }
 
-  /** Checks state machine safety: no two members ever apply different entries at the same index, and no member skips an entry. */
+  /**
+   * Checks state machine safety: no two members ever apply different entries at the same index, and no member
+   * skips an entry.
+   */
   checkApplied(member: Member): void {
     for (let at = member.history.length - 1; at >= 0; at--) {
       const entry = member.history[at];
@@ -134,8 +140,8 @@ export class Invariants {
   }
 
   /**
-   * Checks leader completeness at the moment when an entry is committed: every current leader with a term after `byTerm` must already have
-   * the entry.
+   * Checks leader completeness at the moment when an entry is committed: every current leader with a term
+   * after `byTerm` must already have the entry.
    */
   #checkLeadersHave(entry: Entry, byTerm: number): void {
     for (const { status, log } of this.#watched.values()) {
@@ -150,8 +156,8 @@ export class Invariants {
   }
 
   /**
-   * Checks log matching by induction: entries with the same index and term must have the same content, and their predecessors the same
-   * term.
+   * Checks log matching by induction: entries with the same index and term must have the same content, and
+   * their predecessors the same term.
    */
   #checkMatching(entry: Entry, prevTerm: number | undefined): void {
     const key = `${entry.index}/${entry.term}`;

@@ -1,6 +1,7 @@
 /**
- * A complete in-memory member: the core, a disk that loses unfinished writes, and a state machine that records what it applied. It is also
- * a minimal driver. Take, persist and apply are separate steps, so that tests can insert crashes and other members' steps between them.
+ * A complete in-memory member: the core, a disk that loses unfinished writes, and a state machine that
+ * records what it applied. It is also a minimal driver. Take, persist and apply are separate steps, so that
+ * tests can insert crashes and other members' steps between them.
  */
 import { assert } from '../assert.ts';
 import {
@@ -80,7 +81,10 @@ export class Member {
     return this.#written.length > 0;
   }
 
-  /** Step 1 of driving Raft: takes the next Ready, and returns it with the messages that may be sent before it is persisted. */
+  /**
+   * Step 1 of driving Raft: takes the next Ready, and returns it with the messages that may be sent before it
+   * is persisted.
+   */
   take(): { ready: Ready; messages: Message[] } | undefined {
     const ready = this.raft.ready();
     if (ready === undefined) return undefined;
@@ -88,7 +92,10 @@ export class Member {
     return { ready, messages: ready.messages.map((message) => this.#withState(message)) };
   }
 
-  /** Steps 2 and 3 of a driver: writes the oldest `Ready` batch to storage, and returns the messages that had to wait for that write. */
+  /**
+   * Steps 2 and 3 of a driver: writes the oldest `Ready` batch to storage, and returns the messages that had
+   * to wait for that write.
+   */
   persist(): readonly Message[] {
     const ready = this.#taken.shift();
     if (ready === undefined) return [];
@@ -127,8 +134,8 @@ export class Member {
   }
 
   /**
-   * Simulates a crash, which loses everything that is not on disk. If a write is in progress, its first `tornEntries` entries reach the
-   * disk, but its hard state does not.
+   * Simulates a crash, which loses everything that is not on disk. If a write is in progress, its first
+   * `tornEntries` entries reach the disk, but its hard state does not.
    */
   crash(tornEntries = 0): void {
     const torn = this.#taken[0];

@@ -1,11 +1,15 @@
 /**
- * The commands of the interaction scripts. Nodes are numbered from 1, and a range or list (`1,3`) selects several.
+ * The commands of the interaction scripts. Nodes are numbered from 1, and a range or list (`1,3`) selects
+ * several.
  *
- *   add-nodes 3 [learners=3] [election-ticks=3]   create the initial members; options are RaftConfig names in kebab-case
+ *   add-nodes 3 [learners=3] [election-ticks=3]   create the initial members; options are RaftConfig names in
+ *                                                 kebab-case
  *   add-node 4 voters=1,2,3                       create another member that knows the current voters
  *   elect 1                                       campaign and stabilize, and show only the result
- *   tick 1 [count]                                election timeouts are fixed at election-ticks + node number - 1
- *   take 1 · write 1 · apply 1                    the three steps of handling a Ready; `ready 1` does all three
+ *   tick 1 [count]                                election timeouts are fixed at election-ticks + node
+ *                                                 number - 1
+ *   take 1 · write 1 · apply 1                    the three steps of handling a Ready; `ready 1` does all
+ *                                                 three
  *   campaign 1 · propose 1 text
  *   propose-conf 1 +4 ~5 -2 [auto|joint-implicit|joint-explicit] · propose-conf 1 leave
  *   deliver 2 [from=1] [type=append] · drop 2 [from=…] [type=…] · stabilize [1,2]

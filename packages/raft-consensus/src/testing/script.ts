@@ -1,6 +1,6 @@
 /**
- * Interaction scripts: a text file of commands, each followed by `----` and the trace it must produce, closed by an empty line. Lines that
- * begin with # are comments. `UPDATE=1` re-records the traces; review the diff.
+ * Interaction scripts: a text file of commands, each followed by `----` and the trace it must produce, closed
+ * by an empty line. Lines that begin with # are comments. `UPDATE=1` re-records the traces; review the diff.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { ScriptCluster } from './script-cluster.ts';
@@ -27,7 +27,10 @@ export function runScript(path: string, isUpdate: boolean): { expected: string; 
   return { expected, actual };
 }
 
-/** Parses a script into blocks, which are separated by empty lines. A block that contains only comments is preserved unchanged. */
+/**
+ * Parses a script into blocks, which are separated by empty lines. A block that contains only comments is
+ * preserved unchanged.
+ */
 function parse(text: string): Step[] {
   return text
     .trim()

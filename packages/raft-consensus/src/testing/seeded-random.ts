@@ -1,4 +1,7 @@
-/** A small, fast random number generator (mulberry32). The same seed produces the same sequence on every platform. */
+/**
+ * A small, fast random number generator (mulberry32). The same seed produces the same sequence on every
+ * platform.
+ */
 export interface SeededRandom {
   float(): number;
   int(below: number): number;

@@ -1,7 +1,8 @@
 /**
- * Simulates a cluster on a faulty network from a seed, with message loss, duplication, reordering and delay, partitions, crashes with lost
- * and torn writes, compaction, snapshots, reads, leadership transfers and membership changes. The invariants are checked after every event.
- * Finally the network heals, and the cluster must converge and make progress.
+ * Simulates a cluster on a faulty network from a seed, with message loss, duplication, reordering and delay,
+ * partitions, crashes with lost and torn writes, compaction, snapshots, reads, leadership transfers and
+ * membership changes. The invariants are checked after every event. Finally the network heals, and the
+ * cluster must converge and make progress.
  */
 import { assert } from '../assert.ts';
 import { type ConfChangeStep, confChange, confOf, isJoint, leaveJoint, type Message } from '../index.ts';
@@ -124,7 +125,10 @@ export class Simulation {
     return { ...confChange(steps), transition };
   }
 
-  /** Makes a random call that a driver may make at any time, such as reporting a member as unreachable, whether or not that is true. */
+  /**
+   * Makes a random call that a driver may make at any time, such as reporting a member as unreachable,
+   * whether or not that is true.
+   */
   #reportAnything(member: Member): void {
     const { raft } = member;
     const other = this.#random.pick(MEMBERS) ?? '1';
@@ -205,7 +209,10 @@ export class Simulation {
     this.#say(`partition ${MEMBERS.map((id) => this.#side.get(id)).join('')}`);
   }
 
-  /** Heals the network and checks liveness: all members must converge on the same history, and new proposals must be committed. */
+  /**
+   * Heals the network and checks liveness: all members must converge on the same history, and new proposals
+   * must be committed.
+   */
   #heal(): void {
     this.#say('heal');
     this.#isHealed = true;

@@ -1,4 +1,7 @@
-/** A single real Raft instance. The test acts as the other members: it sends messages to the instance and inspects its output. */
+/**
+ * A single real Raft instance. The test acts as the other members: it sends messages to the instance and
+ * inspects its output.
+ */
 import {
   confOf,
   type ConfState,
@@ -59,7 +62,10 @@ export class SingleMember {
     return this.settle().filter((message): message is Extract<Message, { type: T }> => message.type === type);
   }
 
-  /** Makes this member the leader with the votes of `by`. No other member has acknowledged its first entry yet. */
+  /**
+   * Makes this member the leader with the votes of `by`. No other member has acknowledged its first entry
+   * yet.
+   */
   elected(by: readonly string[] = ['2']): this {
     this.raft.campaign();
     this.settle();

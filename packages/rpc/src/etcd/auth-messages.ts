@@ -3,7 +3,10 @@ import type { WithHeader } from './messages.ts';
 /** The messages of etcd's Auth service and of `authpb`, as the codecs decode them. */
 export const PermissionType = { READ: 0, WRITE: 1, READWRITE: 2 } as const;
 
-/** Permission for one key, or for `key <= k < rangeEnd`. A `rangeEnd` of one zero byte means all keys from `key` on. */
+/**
+ * Permission for one key, or for `key <= k < rangeEnd`. A `rangeEnd` of one zero byte means all keys from
+ * `key` on.
+ */
 export interface Permission {
   readonly permType: number;
   readonly key: Uint8Array;

@@ -5,9 +5,10 @@ import type * as pb from './messages.ts';
 import { type WatchHandlers, type WatchOptions, WatchStream } from './watch.ts';
 
 /**
- * A client for any etcd v3 cluster. All request fields are optional. Reads are retried on the next endpoint if the server, the connection
- * or the leader fails. Writes are retried only if no server can have accepted them. All methods reject with `RpcError`. If a write fails
- * with UNAVAILABLE, DEADLINE_EXCEEDED or CANCELLED, its outcome is unknown.
+ * A client for any etcd v3 cluster. All request fields are optional. Reads are retried on the next endpoint
+ * if the server, the connection or the leader fails. Writes are retried only if no server can have accepted
+ * them. All methods reject with `RpcError`. If a write fails with UNAVAILABLE, DEADLINE_EXCEEDED or
+ * CANCELLED, its outcome is unknown.
  */
 export class EtcdClient {
   readonly #endpoints: Endpoints;
@@ -70,7 +71,10 @@ export class EtcdClient {
     return this.#endpoints.call('Cluster', 'MemberAdd', 'write', request, options);
   }
 
-  /** Returns the status of the member at `endpoint`, or of the current member by default. The call is not retried on another member. */
+  /**
+   * Returns the status of the member at `endpoint`, or of the current member by default. The call is not
+   * retried on another member.
+   */
   status(endpoint?: string, options: CallOptions = {}): Promise<pb.StatusResponse> {
     return this.#at(endpoint, 'Status', {}, options);
   }
@@ -79,7 +83,10 @@ export class EtcdClient {
     return this.#at(endpoint, 'HashKV', { revision }, options);
   }
 
-  /** Transfers leadership to `targetId`. `endpoint` must be the leader, because other members reject this request. */
+  /**
+   * Transfers leadership to `targetId`. `endpoint` must be the leader, because other members reject this
+   * request.
+   */
   moveLeader(
     endpoint: string,
     targetId: pb.MemberId,

@@ -7,7 +7,10 @@ import { type EtcdUser, Login } from './login.ts';
 import { etcdServices } from './services.ts';
 
 export interface EtcdClientOptions {
-  /** Endpoint URLs such as `https://etcd-1:2379`. The client uses the first endpoint that responds, until that endpoint fails. */
+  /**
+   * Endpoint URLs such as `https://etcd-1:2379`. The client uses the first endpoint that responds, until that
+   * endpoint fails.
+   */
   readonly endpoints: readonly string[];
   readonly tls?: ClientTls;
   /** The user to log in as, if etcd has authentication enabled. */
@@ -16,7 +19,10 @@ export interface EtcdClientOptions {
   readonly clock: Clock;
   /** The timeout for one call, including all its retries. */
   readonly requestTimeoutMs?: number;
-  /** Sends small writes on one stream if the server is etcd-lite. That stream keeps the process running until the client is closed. */
+  /**
+   * Sends small writes on one stream if the server is etcd-lite. That stream keeps the process running until
+   * the client is closed.
+   */
   readonly batchesWrites?: boolean;
 }
 
@@ -30,11 +36,14 @@ type CallKind = 'read' | 'write';
 
 const REQUEST_TIMEOUT_MS = 10_000;
 /**
- * The timeout of a read's first attempt. It is short, so that the client quickly moves on from a hung member. It doubles with each retry,
- * so that a large list can still finish.
+ * The timeout of a read's first attempt. It is short, so that the client quickly moves on from a hung member.
+ * It doubles with each retry, so that a large list can still finish.
  */
 const READ_ATTEMPT_MS = 4000;
-/** If a member has not responded to any call for this long, it is considered suspect and new calls are sent to the next member. */
+/**
+ * If a member has not responded to any call for this long, it is considered suspect and new calls are sent to
+ * the next member.
+ */
 const SUSPECT_MS = 1500;
 /** The timeout for one write attempt while the connection is not established yet. */
 const CONNECT_ATTEMPT_MS = 2000;
@@ -44,7 +53,9 @@ const BACKOFF_MAX_MS = 400;
 // connection fails the writes on it. New calls leave a hung member much earlier, after `SUSPECT_MS`.
 const KEEPALIVE = { keepaliveTimeMs: 5_500, keepaliveTimeoutMs: 10_000 };
 
-/** The endpoints of one cluster. Calls use the current endpoint, and move on to the next one when it fails. */
+/**
+ * The endpoints of one cluster. Calls use the current endpoint, and move on to the next one when it fails.
+ */
 export class Endpoints {
   readonly #channels: readonly Channel[];
   readonly login: Login | undefined;
@@ -92,15 +103,18 @@ export class Endpoints {
   }
 
   /**
-   * Registers `listener` to be called when a channel hangs, so that the caller can move its streams to another endpoint. Returns a function
-   * that removes the listener.
+   * Registers `listener` to be called when a channel hangs, so that the caller can move its streams to
+   * another endpoint. Returns a function that removes the listener.
    */
   onSuspect(listener: (channel: Channel) => void): () => void {
     this.#suspectListeners.add(listener);
     return () => this.#suspectListeners.delete(listener);
   }
 
-  /** Suspects the member once it has been silent for `SUSPECT_MS`. A member that answers other calls is only slow. */
+  /**
+   * Suspects the member once it has been silent for `SUSPECT_MS`. A member that answers other calls is only
+   * slow.
+   */
   #watchForSilence(channel: Channel): Timer {
     const wait = (): Timer => {
       const before = this.#answers.get(channel);
@@ -137,7 +151,10 @@ export class Endpoints {
     );
   }
 
-  /** Opens a new stream, sends one request, and resolves with the response. The request may be retried, so it must be safe to repeat. */
+  /**
+   * Opens a new stream, sends one request, and resolves with the response. The request may be retried, so it
+   * must be safe to repeat.
+   */
   exchange<Res>(service: EtcdService, rpc: string, request: object): Promise<Res> {
     return this.#attempts('read', {}, (channel, timeoutMs, metadata) =>
       channel.exchange<Res>(etcdServices[service], rpc, request, { metadata, timeoutMs }),
@@ -169,14 +186,16 @@ export class Endpoints {
         this.#answers.set(channel, (this.#answers.get(channel) ?? 0) + 1);
         return answer;
       } catch (error) {
-        // If the caller did not cancel the call, a CANCELLED status means that the server was shut down during the call.
+        // If the caller did not cancel the call, a CANCELLED status means that the server was shut down
+        // during the call.
         const isCutOff = isRpcError(error, 'CANCELLED') && options.signal?.aborted !== true;
         const isHung = isRpcError(error, 'DEADLINE_EXCEEDED') && timeoutMs < leftMs;
-        // Switch to another endpoint, even if this call is a write that cannot be retried. The failure still shows that this endpoint is
-        // not usable.
+        // Switch to another endpoint, even if this call is a write that cannot be retried. The failure still
+        // shows that this endpoint is not usable.
         if (isCutOff || isDiskFull(error) || isRpcError(error, 'UNAVAILABLE', 'DEADLINE_EXCEEDED'))
           this.moveOnFrom(channel, error);
-        // Try another member, which may still have disk space. Once all members have been tried, return the error immediately.
+        // Try another member, which may still have disk space. Once all members have been tried, return the
+        // error immediately.
         const hasOthers = isDiskFull(error) && attempt + 1 < this.#channels.length;
         const isSafe = isRetryable(error) || hasOthers || (kind === 'read' && (isHung || isCutOff));
         if (!isSafe || this.#closed) throw error;
@@ -189,7 +208,10 @@ export class Endpoints {
     }
   }
 
-  /** Registers a listener that is called once, before the channels are closed. Returns a function that removes the listener. */
+  /**
+   * Registers a listener that is called once, before the channels are closed. Returns a function that removes
+   * the listener.
+   */
   onClose(listener: () => void): () => void {
     this.#closeListeners.add(listener);
     return () => this.#closeListeners.delete(listener);
@@ -210,7 +232,10 @@ function attemptTimeoutMs(kind: CallKind, channel: Channel, attempt: number): nu
   return channel.isReady ? Number.POSITIVE_INFINITY : CONNECT_ATTEMPT_MS;
 }
 
-/** Returns the delay before a retry: zero during the first round over all endpoints, then doubling with each round. */
+/**
+ * Returns the delay before a retry: zero during the first round over all endpoints, then doubling with each
+ * round.
+ */
 function backoffMs(attempt: number, endpointCount: number): number {
   const round = Math.floor((attempt + 1) / endpointCount);
   return round === 0 ? 0 : Math.min(BACKOFF_MAX_MS, BACKOFF_MIN_MS * 2 ** (round - 1));

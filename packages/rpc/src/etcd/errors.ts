@@ -20,7 +20,10 @@ export const isFutureRevision = hasText(EtcdText.futureRevision);
 /** Reports whether the member rejected a write without processing it, because its disk is full. */
 export const isDiskFull = hasText(EtcdText.diskFull);
 
-/** Reports whether a read can be retried on another endpoint, which is the case if the server, the connection or the leader failed. */
+/**
+ * Reports whether a read can be retried on another endpoint, which is the case if the server, the connection
+ * or the leader failed.
+ */
 export function isRetryableRead(error: unknown): boolean {
   if (!isRpcError(error)) return false;
   if (error.code === StatusCode.UNAVAILABLE) return true;
@@ -29,8 +32,9 @@ export function isRetryableRead(error: unknown): boolean {
 }
 
 /**
- * Reports whether a write can safely be retried. That requires that no server accepted it: either there was no connection, or the server
- * rejected the write before proposing it. After any other failure the outcome is unknown, and only the caller can determine it.
+ * Reports whether a write can safely be retried. That requires that no server accepted it: either there was
+ * no connection, or the server rejected the write before proposing it. After any other failure the outcome is
+ * unknown, and only the caller can determine it.
  */
 export function isRetryableWrite(error: unknown): boolean {
   if (!isRpcError(error)) return false;

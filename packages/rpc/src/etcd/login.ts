@@ -10,8 +10,8 @@ export interface EtcdUser {
 
 const LOGIN_TIMEOUT_MS = 5000;
 /**
- * The errors that a new token may fix. They mean that the token has expired, that it belongs to an earlier auth revision, or that
- * authentication has since been enabled.
+ * The errors that a new token may fix. They mean that the token has expired, that it belongs to an earlier
+ * auth revision, or that authentication has since been enabled.
  */
 const STALE = [
   'etcdserver: invalid auth token',
@@ -29,7 +29,10 @@ export class Login {
     this.#user = user;
   }
 
-  /** Makes a call with the current token, and retries once with a new token if the current one is no longer valid. */
+  /**
+   * Makes a call with the current token, and retries once with a new token if the current one is no longer
+   * valid.
+   */
   async ask<Res>(
     channel: Channel,
     metadata: Metadata,
@@ -50,7 +53,10 @@ export class Login {
     return token === '' ? metadata : { ...metadata, token };
   }
 
-  /** Discards the auth token if a new token could fix the error whose message is `text`. Returns true if the call should be retried. */
+  /**
+   * Discards the auth token if a new token could fix the error whose message is `text`. Returns true if the
+   * call should be retried.
+   */
   forgetAfter(text: string): boolean {
     // Only compare the end of the text, because the message of a cancelled watch starts with its status code.
     if (!STALE.some((each) => text.endsWith(each))) return false;

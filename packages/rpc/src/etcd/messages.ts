@@ -1,8 +1,9 @@
 import type { Int64 } from '../wire.ts';
 
 /**
- * The types of etcd's decoded messages. Every field is present and in camelCase, and an absent nested message is `null`. Revisions,
- * indexes, counts and sizes are safe integers. Ids may be any 64-bit value (`Int64`), so only compare them or pass them on.
+ * The types of etcd's decoded messages. Every field is present and in camelCase, and an absent nested message
+ * is `null`. Revisions, indexes, counts and sizes are safe integers. Ids may be any 64-bit value (`Int64`),
+ * so only compare them or pass them on.
  */
 export type LeaseId = Int64;
 export type MemberId = Int64;

@@ -12,7 +12,10 @@ const NAMES = {
   Health: 'grpc.health.v1.Health',
 } as const;
 
-/** The definitions of etcd's services. Each is created on first use, because most processes that load this file call few or none. */
+/**
+ * The definitions of etcd's services. Each is created on first use, because most processes that load this
+ * file call few or none.
+ */
 export const etcdServices = {} as Readonly<Record<keyof typeof NAMES, ServiceDefinition>>;
 
 for (const [key, name] of Object.entries(NAMES)) {

@@ -20,19 +20,25 @@ export interface WatchOptions {
 }
 
 /**
- * The callbacks of a watch, which are called in order. No event is duplicated or lost across reconnects. If a needed revision was
- * compacted, `onEnd` is called and no further callbacks follow.
+ * The callbacks of a watch, which are called in order. No event is duplicated or lost across reconnects. If a
+ * needed revision was compacted, `onEnd` is called and no further callbacks follow.
  */
 export interface WatchHandlers {
-  /** Called with all events of one or more complete revisions. `revision` is the store's revision at that time. */
+  /**
+   * Called with all events of one or more complete revisions. `revision` is the store's revision at that
+   * time.
+   */
   onEvents(events: readonly pb.Event[], revision: number): void;
   /** Called when all events up to `revision` have been delivered. */
   onProgress?(revision: number): void;
-  /** Called when the server has created the watch, initially or after a reconnect. `revision` is the store's revision at that time. */
+  /**
+   * Called when the server has created the watch, initially or after a reconnect. `revision` is the store's
+   * revision at that time.
+   */
   onCreated?(revision: number): void;
   /**
-   * Called once when the watch ends: because the revision was compacted (`isCompacted`), the server rejected the request, or the caller
-   * closed the watch (`error` is undefined).
+   * Called once when the watch ends: because the revision was compacted (`isCompacted`), the server rejected
+   * the request, or the caller closed the watch (`error` is undefined).
    */
   onEnd(error: RpcError | undefined): void;
 }
@@ -81,7 +87,10 @@ export class WatchStream {
     this.#connect();
   }
 
-  /** Requests a progress notification. `onProgress` is called with a revision once all events up to that revision have been delivered. */
+  /**
+   * Requests a progress notification. `onProgress` is called with a revision once all events up to that
+   * revision have been delivered.
+   */
   requestProgress(): void {
     this.#isProgressWanted = !this.#isCreated;
     if (this.#isCreated) this.#stream?.write({ progressRequest: {} });
@@ -125,14 +134,16 @@ export class WatchStream {
       this.#timer?.cancel();
       this.#isCreated = true;
       this.#failureCount = 0;
-      // Record the start revision now, so that no event is missed if the connection breaks before the first event arrives.
+      // Record the start revision now, so that no event is missed if the connection breaks before the first
+      // event arrives.
       if (this.#nextRevision === 0) this.#nextRevision = revision + 1;
       this.#handlers.onCreated?.(revision);
       if (this.#isProgressWanted) this.requestProgress();
     } else if (response.events.length > 0) {
       this.#deliver(response.events, revision);
     } else {
-      // A response without events is a progress notification: the watch is synced up to the header's revision.
+      // A response without events is a progress notification: the watch is synced up to the header's
+      // revision.
       this.#nextRevision = Math.max(this.#nextRevision, revision + 1);
       this.#handlers.onProgress?.(revision);
     }

@@ -7,7 +7,8 @@ export const OK_TRAILERS: OutgoingHttpHeaders = { 'grpc-status': '0' };
 const RESPONSE_HEADERS: OutgoingHttpHeaders = { ':status': 200, 'content-type': CONTENT_TYPE };
 /** `RESPONSE_HEADERS` in array form. Node does not have to copy headers that are passed as an array. */
 const RESPONSE_LIST = [':status', '200', 'content-type', CONTENT_TYPE];
-// `sendDate: false` omits the Date header, which gRPC clients do not read. Node supports this option, but its type definitions lack it.
+// `sendDate: false` omits the Date header, which gRPC clients do not read. Node supports this option, but its
+// type definitions lack it.
 const WAIT_FOR_TRAILERS = { waitForTrailers: true, sendDate: false };
 const END_STREAM = { endStream: true, sendDate: false };
 
@@ -24,8 +25,8 @@ export class Answer implements Sender {
   #isAwaitingDrain = false;
   #isLingering = false;
   /**
-   * The size of the response sent by `reply`. It is tracked because `reply` is not subject to flow control, unlike streamed messages, which
-   * are limited by `hasRoom`.
+   * The size of the response sent by `reply`. It is tracked because `reply` is not subject to flow control,
+   * unlike streamed messages, which are limited by `hasRoom`.
    */
   #replyBytes = 0;
 
@@ -63,7 +64,9 @@ export class Answer implements Sender {
     this.#queue();
   }
 
-  /** Waits for the 'drain' event with a single listener, even if the handler keeps writing without waiting. */
+  /**
+   * Waits for the 'drain' event with a single listener, even if the handler keeps writing without waiting.
+   */
   #awaitDrain(): void {
     if (this.#isAwaitingDrain) return;
     this.#isAwaitingDrain = true;
@@ -116,7 +119,8 @@ export class Answer implements Sender {
     this.#frames = [];
     this.#frameBytes = 0;
     if (trailers === undefined) {
-      // The stream's buffer may have drained while this chunk was queued, so notify a waiting writer if there is room again.
+      // The stream's buffer may have drained while this chunk was queued, so notify a waiting writer if there
+      // is room again.
       if (stream.write(chunk)) this.#onDrain();
       else this.#awaitDrain();
       return;

@@ -100,7 +100,9 @@ export abstract class Call<M extends Method> implements CallInfo, MessageReceive
   abstract message(bytes: Uint8Array): void;
   /** Called when the client has half-closed the stream. */
   protected abstract halfClosed(): void;
-  /** Called when the call is aborted before its handler finishes, for example because the client disconnected. */
+  /**
+   * Called when the call is aborted before its handler finishes, for example because the client disconnected.
+   */
   protected cutOff(_reason: Error): void {}
   /** Called when the client has read more or has disconnected. */
   protected drainedNow(): void {}
@@ -127,7 +129,8 @@ export abstract class Call<M extends Method> implements CallInfo, MessageReceive
   }
 
   #end(): void {
-    // Node.js also emits 'end' when a stream is reset, before it emits 'close'. That is not a half-close, so ignore it.
+    // Node.js also emits 'end' when a stream is reset, before it emits 'close'. That is not a half-close, so
+    // ignore it.
     if (this.isOver || this.stream.closed) return;
     try {
       if (this.#reader.isPartial) throw new RpcError(StatusCode.UNKNOWN, 'unexpected EOF');

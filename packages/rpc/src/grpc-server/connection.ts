@@ -34,8 +34,9 @@ type Serve = (
 /** The flow-control window for incoming data, shared by all calls on the connection. */
 const WINDOW_BYTES = 8 * 1024 * 1024;
 /**
- * The limit on a client's unread response bytes. Once it is reached, the client's new calls wait. It can be exceeded, because calls that
- * arrive in the same event loop iteration all start before their response sizes are known.
+ * The limit on a client's unread response bytes. Once it is reached, the client's new calls wait. It can be
+ * exceeded, because calls that arrive in the same event loop iteration all start before their response sizes
+ * are known.
  */
 const UNREAD_BYTES_MAX = 64 * 1024 * 1024;
 
@@ -50,8 +51,8 @@ export class Connection {
   /** Callbacks that are deferred until the client has read enough of the pending response data. */
   #waiting: (() => void)[] = [];
   /**
-   * Streams whose response is complete, but which the client has not half-closed yet. Each call to `closeLingering` moves them to
-   * `#lingeredLong`.
+   * Streams whose response is complete, but which the client has not half-closed yet. Each call to
+   * `closeLingering` moves them to `#lingeredLong`.
    */
   #lingering = new Set<ServerHttp2Stream>();
   #lingeredLong = new Set<ServerHttp2Stream>();
@@ -75,8 +76,8 @@ export class Connection {
   }
 
   /**
-   * Calls `run` immediately, unless the client has too much unread response data. In that case, `run` is called once the client has caught
-   * up.
+   * Calls `run` immediately, unless the client has too much unread response data. In that case, `run` is
+   * called once the client has caught up.
    */
   whenRead(run: () => void): void {
     if (this.#unreadBytes <= UNREAD_BYTES_MAX) run();
@@ -98,7 +99,8 @@ export class Connection {
   }
 
   /**
-   * Removes a response's bytes from the unread count. This is also called if the client has disconnected and will never read the response.
+   * Removes a response's bytes from the unread count. This is also called if the client has disconnected and
+   * will never read the response.
    */
   read(bytes: number): void {
     this.#unreadBytes -= bytes;
@@ -122,12 +124,12 @@ export class Connection {
   }
 
   /**
-   * Called periodically. Closes each stream that was already answered before the previous call, but that the client has not yet
-   * half-closed.
+   * Called periodically. Closes each stream that was already answered before the previous call, but that the
+   * client has not yet half-closed.
    */
   closeLingering(): void {
-    // Do not close a stream if its client has finished sending since the previous call, because that client may still be reading a large
-    // response.
+    // Do not close a stream if its client has finished sending since the previous call, because that client
+    // may still be reading a large response.
     for (const stream of this.#lingeredLong)
       if (!stream.readableEnded) stream.close(constants.NGHTTP2_NO_ERROR);
     this.#lingeredLong = this.#lingering;
@@ -171,10 +173,14 @@ export interface Identity {
   readonly commonName: string | undefined;
 }
 
-/** Reads the client's address and certificate. Called once per connection, because a socket loses this information when it closes. */
+/**
+ * Reads the client's address and certificate. Called once per connection, because a socket loses this
+ * information when it closes.
+ */
 function identityOf(socket: Socket | TLSSocket): Identity {
   const peer = `${socket.remoteAddress ?? ''}:${socket.remotePort ?? 0}`;
-  // Test the value of `authorized` rather than using the `in` operator, which does not work on the socket proxy of an HTTP/2 session.
+  // Test the value of `authorized` rather than using the `in` operator, which does not work on the socket
+  // proxy of an HTTP/2 session.
   const secure = socket as Partial<TLSSocket>;
   if (secure.authorized !== true) return { peer, certificate: undefined, commonName: undefined };
   const { CN } = secure.getPeerCertificate?.().subject ?? {};

@@ -27,7 +27,10 @@ function huffman(text: string): Buffer {
   return Buffer.from(padded.match(/.{8}/g)?.map((byte) => Number.parseInt(byte, 2)) ?? []);
 }
 
-/** Builds a HEADERS frame as Go does: the method and scheme are fully indexed, and the path and authority use an indexed name. */
+/**
+ * Builds a HEADERS frame as Go does: the method and scheme are fully indexed, and the path and authority use
+ * an indexed name.
+ */
 function goHeaders(authority: Buffer, isHuffman: boolean): Buffer {
   const path = Buffer.from('/etcdserverpb.Maintenance/Status');
   return rawFrame(

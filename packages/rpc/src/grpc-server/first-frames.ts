@@ -1,14 +1,15 @@
 /**
- * Repairs the invalid `:authority` header that etcd's Go client sends before version 3.5. Debian's and Ubuntu's `etcdctl` use that client.
- * For calls to a single member, it sends a whole URL, such as `http://10.0.0.1:2379`. Go's servers accept that, but nghttp2 resets the
- * stream before Node sees it.
+ * Repairs the invalid `:authority` header that etcd's Go client sends before version 3.5. Debian's and
+ * Ubuntu's `etcdctl` use that client. For calls to a single member, it sends a whole URL, such as
+ * `http://10.0.0.1:2379`. Go's servers accept that, but nghttp2 resets the stream before Node sees it.
  *
- * This class replaces the two slashes with dashes in a connection's first headers, before nghttp2 reads them. Dashes are valid there and
- * have the same length, even when Huffman-encoded.
+ * This class replaces the two slashes with dashes in a connection's first headers, before nghttp2 reads them.
+ * Dashes are valid there and have the same length, even when Huffman-encoded.
  *
- * Go's gRPC client only sends headers after it has received the server's SETTINGS, which normally come from nghttp2. So this class sends an
- * empty SETTINGS frame itself, and hides the client's acknowledgement from nghttp2. nghttp2 sends its own SETTINGS afterwards. This only
- * applies to clients that start with just an empty SETTINGS frame, as Go's does.
+ * Go's gRPC client only sends headers after it has received the server's SETTINGS, which normally come from
+ * nghttp2. So this class sends an empty SETTINGS frame itself, and hides the client's acknowledgement from
+ * nghttp2. nghttp2 sends its own SETTINGS afterwards. This only applies to clients that start with just an
+ * empty SETTINGS frame, as Go's does.
  */
 export class FirstFrames {
   /** Everything received since the preface. */
@@ -57,7 +58,10 @@ export type Verdict =
   | { readonly kind: 'go'; readonly bytes: Uint8Array };
 
 const HEAD_BYTES = 9;
-/** The maximum number of bytes to buffer. A valid client sends less than this before it has read the server's SETTINGS frame. */
+/**
+ * The maximum number of bytes to buffer. A valid client sends less than this before it has read the server's
+ * SETTINGS frame.
+ */
 const HELD_BYTES_MAX = 128 * 1024;
 const SETTINGS = Buffer.from([0, 0, 0, 4, 0, 0, 0, 0, 0]);
 
@@ -93,8 +97,8 @@ const HUFFMAN_HTTP = Buffer.from([0x9d, 0x29, 0xae, 0xe3, 0x0c]);
 const PLAIN_HTTP = Buffer.from('http://');
 
 /**
- * Rewrites `http://` in `:authority` to `http:--`, in place. This is the connection's first header block, so HPACK's dynamic table is still
- * empty.
+ * Rewrites `http://` in `:authority` to `http:--`, in place. This is the connection's first header block, so
+ * HPACK's dynamic table is still empty.
  */
 function repairAuthority(block: Buffer): void {
   const authority = authorityIn(block);

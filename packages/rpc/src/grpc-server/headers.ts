@@ -12,8 +12,8 @@ export function isGrpc(contentType: string | undefined): boolean {
 }
 
 /**
- * Parses a `grpc-timeout` header, such as `100m`, into milliseconds. The format is up to eight digits and one of the units H M S m u n.
- * Returns undefined (no deadline) if the header is absent.
+ * Parses a `grpc-timeout` header, such as `100m`, into milliseconds. The format is up to eight digits and one
+ * of the units H M S m u n. Returns undefined (no deadline) if the header is absent.
  */
 export function timeoutMsOf(header: string | undefined): number | undefined {
   if (header === undefined) return undefined;
@@ -35,8 +35,8 @@ export function trailersOf({ code, details }: { code: number; details: string })
 }
 
 /**
- * gRPC's percent-encoding: printable ASCII except `%` is unchanged, and every other byte of the UTF-8 text becomes `%XX`. Leading and
- * trailing spaces are encoded too, because HTTP/2 does not allow them.
+ * gRPC's percent-encoding: printable ASCII except `%` is unchanged, and every other byte of the UTF-8 text
+ * becomes `%XX`. Leading and trailing spaces are encoded too, because HTTP/2 does not allow them.
  */
 export function percentEncoded(message: string): string {
   const text = message.slice(0, MESSAGE_LENGTH_MAX);

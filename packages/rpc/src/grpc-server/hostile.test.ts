@@ -49,7 +49,8 @@ describe('a gRPC server keeps serving', () => {
     await hangsUpOn(Buffer.from('hello, is this telnet?\r\n'));
     await hangsUpOn(Buffer.alloc(100_000, 0xff));
     await hangsUpOn(PREFACE, Buffer.alloc(1000, 0xff));
-    // The third client sends the preface and SETTINGS, as a Go client does, but never acknowledges the server's SETTINGS.
+    // The third client sends the preface and SETTINGS, as a Go client does, but never acknowledges the
+    // server's SETTINGS.
     await Promise.all([hangsUpOn(), hangsUpOn(PREFACE.subarray(0, 10)), hangsUpOn(PREFACE, SETTINGS)]);
   });
 
@@ -165,8 +166,8 @@ describe('a gRPC server keeps serving', () => {
       );
       await eventually('the first calls', () => Promise.resolve(events.length > 0));
       await new Promise((resolve) => setTimeout(resolve, 200));
-      // The client is not reading, so the server must delay most calls. It only handles the calls that arrived before it knew how large the
-      // responses are.
+      // The client is not reading, so the server must delay most calls. It only handles the calls that
+      // arrived before it knew how large the responses are.
       assert.ok(events.length <= 110, `${events.length} answers of ${STATUS_BYTES} bytes for one client`);
       await assertLives();
       session.settings({ initialWindowSize: 2 ** 20 });

@@ -19,8 +19,8 @@ export interface ListenerOptions {
 const PREFACE = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 
 /**
- * A port that accepts HTTP/2 and HTTP/1.1, in plain text or over TLS. The protocol of a connection is negotiated in the TLS handshake
- * (ALPN), or recognized by its first bytes.
+ * A port that accepts HTTP/2 and HTTP/1.1, in plain text or over TLS. The protocol of a connection is
+ * negotiated in the TLS handshake (ALPN), or recognized by its first bytes.
  */
 export class Listener {
   readonly #options: ListenerOptions;
@@ -42,7 +42,8 @@ export class Listener {
     this.#server = tls.createServer(
       {
         ...contextOf(security),
-        // With `ALPNProtocols`, each socket would keep a copy of the list, and that copy would keep a 64 KiB buffer pool in memory.
+        // With `ALPNProtocols`, each socket would keep a copy of the list, and that copy would keep a 64 KiB
+        // buffer pool in memory.
         ALPNCallback(this: tls.TLSSocket, { protocols }) {
           // Read the address now, because a closed socket only knows it if it has been read before.
           if (options.onRejected !== undefined) addressOf(this);
@@ -58,7 +59,8 @@ export class Listener {
     this.#server.on('tlsClientError', (error: Error, socket: tls.TLSSocket) =>
       options.onRejected?.(addressOf(socket), handshakeFailure(error, socket)),
     );
-    // Use `prependListener`, so that `#refresh` runs before the server's own connection handler starts the TLS handshake.
+    // Use `prependListener`, so that `#refresh` runs before the server's own connection handler starts the
+    // TLS handshake.
     this.#server.prependListener('connection', () => this.#refresh());
   }
 
@@ -117,8 +119,8 @@ export class Listener {
   }
 
   /**
-   * Checks the first headers of a plain-text HTTP/2 connection, then passes the socket to `onHttp2`. `received` holds the bytes that
-   * arrived after the preface.
+   * Checks the first headers of a plain-text HTTP/2 connection, then passes the socket to `onHttp2`.
+   * `received` holds the bytes that arrived after the preface.
    */
   #checkFirstFrames(socket: net.Socket, received: Buffer): void {
     const frames = new FirstFrames();
@@ -135,7 +137,10 @@ export class Listener {
     act(frames.next(received));
   }
 
-  /** Passes a new client's bytes to `take` until the returned function is called. The handshake timeout applies. */
+  /**
+   * Passes a new client's bytes to `take` until the returned function is called. The handshake timeout
+   * applies.
+   */
   #readHandshake(socket: net.Socket, take: (piece: Buffer) => void, onTimeout: () => void): () => void {
     const timer = setTimeout(onTimeout, this.#options.handshakeTimeoutMs);
     const look = (): void => {
@@ -171,7 +176,10 @@ function addressOf({ remoteAddress, remotePort }: net.Socket): string {
   return remoteAddress === undefined ? '' : `${remoteAddress}:${remotePort}`;
 }
 
-/** Node.js reports a client certificate that it has rejected as a closed connection, and keeps the reason in the socket. */
+/**
+ * Node.js reports a client certificate that it has rejected as a closed connection, and keeps the reason in
+ * the socket.
+ */
 function handshakeFailure(error: NodeJS.ErrnoException, { authorizationError }: tls.TLSSocket): string {
   if (!authorizationError) return error.code === 'ECONNRESET' ? 'EOF' : error.message;
   const code = String(authorizationError);

@@ -22,8 +22,8 @@ export interface MessageReceiver {
 }
 
 /**
- * Splits a body, which arrives in chunks of any size, into messages. Errors are gRPC statuses with grpc-go's error messages. The reader
- * cannot be used after an error.
+ * Splits a body, which arrives in chunks of any size, into messages. Errors are gRPC statuses with grpc-go's
+ * error messages. The reader cannot be used after an error.
  */
 export class MessageReader {
   readonly #bytesMax: number;
@@ -32,7 +32,10 @@ export class MessageReader {
   /** The start of an incomplete message, kept in a single buffer regardless of how small the chunks are. */
   #held = NOTHING;
   #heldBytes = 0;
-  /** The full size of the message being received, including its prefix. It is 0 until the whole prefix has arrived. */
+  /**
+   * The full size of the message being received, including its prefix. It is 0 until the whole prefix has
+   * arrived.
+   */
   #wantedBytes = 0;
 
   constructor(bytesMax: number, encoding: string | undefined) {
@@ -72,8 +75,8 @@ export class MessageReader {
   }
 
   /**
-   * Buffers part of an incomplete message. The buffer grows only as data arrives, so a client cannot force a large allocation just by
-   * sending a large length prefix.
+   * Buffers part of an incomplete message. The buffer grows only as data arrives, so a client cannot force a
+   * large allocation just by sending a large length prefix.
    */
   #hold(piece: Buffer): void {
     const bytes = this.#heldBytes + piece.length;

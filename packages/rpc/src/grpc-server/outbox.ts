@@ -6,14 +6,18 @@ export interface Sender {
 }
 
 /**
- * Batches the responses of one event loop iteration, and sends them after all input has been read. Each connection then needs only one
- * write for many responses, and its client wakes up only once. Under light traffic, the first response is sent immediately.
+ * Batches the responses of one event loop iteration, and sends them after all input has been read. Each
+ * connection then needs only one write for many responses, and its client wakes up only once. Under light
+ * traffic, the first response is sent immediately.
  */
 export class Outbox {
   readonly #traffic = new Traffic();
   #senders: Sender[] = [];
 
-  /** Flushes `sender`, either immediately or at the end of this event loop iteration. Called once per sender per iteration. */
+  /**
+   * Flushes `sender`, either immediately or at the end of this event loop iteration. Called once per sender
+   * per iteration.
+   */
   add(sender: Sender): void {
     if (this.#traffic.isFirstOfFew()) {
       sender.flush();

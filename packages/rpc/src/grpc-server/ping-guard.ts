@@ -4,8 +4,8 @@ const STRIKES_MAX = 2;
 const IDLE_PING_MIN_MS = 2 * 60 * 60 * 1000;
 
 /**
- * Detects clients that ping too often, following gRPC's rules: each early ping is a strike, and the count resets whenever the server sends
- * a message.
+ * Detects clients that ping too often, following gRPC's rules: each early ping is a strike, and the count
+ * resets whenever the server sends a message.
  */
 export class PingGuard {
   readonly #minMs: number;

@@ -12,7 +12,10 @@ export type BatchesStream = ServerStream<
   Partial<BatchResponse>
 >;
 
-/** Passes each call on the stream to its unary handler. Resolves when the client has half-closed the stream and has all responses. */
+/**
+ * Passes each call on the stream to its unary handler. Resolves when the client has half-closed the stream
+ * and has all responses.
+ */
 export async function serveBatches(
   stream: BatchesStream,
   methods: Methods,
@@ -59,7 +62,9 @@ export async function serveBatches(
   }
 }
 
-/** One call on the stream. It has the identity of the stream's connection, and its own metadata and deadline. */
+/**
+ * One call on the stream. It has the identity of the stream's connection, and its own metadata and deadline.
+ */
 class BatchedCall implements CallInfo {
   readonly id: number;
   readonly path: string;

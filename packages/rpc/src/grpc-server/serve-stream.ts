@@ -49,8 +49,8 @@ function serveHttp(
     stream.respond({ ':status': 415, ...trailersOf({ code: 3, details: text }) }, { endStream: true });
     return;
   }
-  // The casts below are safe, because Node's HTTP/2 compatibility classes have the same methods as its HTTP/1.1 request and response
-  // classes.
+  // The casts below are safe, because Node's HTTP/2 compatibility classes have the same methods as its
+  // HTTP/1.1 request and response classes.
   const request = new Http2ServerRequest(stream, headers, {}, rawHeaders);
   const response = new Http2ServerResponse(stream);
   onHttp(request as unknown as IncomingMessage, response as unknown as ServerResponse);

@@ -23,24 +23,24 @@ export interface ServerOptions {
   readonly keepaliveTimeMs?: number;
   readonly keepaliveTimeoutMs?: number;
   /**
-   * The minimum interval between a client's pings. Clients that ping more often are disconnected (`too_many_pings`). The default of 0 means
-   * no limit.
+   * The minimum interval between a client's pings. Clients that ping more often are disconnected
+   * (`too_many_pings`). The default of 0 means no limit.
    */
   readonly pingTimeMinMs?: number;
   /**
-   * The time limit for a new connection's TLS handshake. The same limit then applies to the wait for the client's first bytes. The default
-   * is 10 s.
+   * The time limit for a new connection's TLS handshake. The same limit then applies to the wait for the
+   * client's first bytes. The default is 10 s.
    */
   readonly handshakeTimeoutMs?: number;
   /**
-   * Handles non-gRPC requests on the same ports: all HTTP/1.1 requests, and HTTP/2 requests with another content type. The latter use
-   * Node's compatibility layer (`http2.Http2ServerRequest`). Without this handler, HTTP/1.1 connections are closed and non-gRPC HTTP/2
-   * requests get a 415.
+   * Handles non-gRPC requests on the same ports: all HTTP/1.1 requests, and HTTP/2 requests with another
+   * content type. The latter use Node's compatibility layer (`http2.Http2ServerRequest`). Without this
+   * handler, HTTP/1.1 connections are closed and non-gRPC HTTP/2 requests get a 415.
    */
   readonly onHttp?: RequestListener;
   /**
-   * Handles HTTP/1.1 upgrade requests (see `acceptMessages` and `refuseUpgrade`). If this is set but `onHttp` is not, HTTP/1.1 requests
-   * that do not ask for an upgrade get status 426.
+   * Handles HTTP/1.1 upgrade requests (see `acceptMessages` and `refuseUpgrade`). If this is set but `onHttp`
+   * is not, HTTP/1.1 requests that do not ask for an upgrade get status 426.
    */
   readonly onUpgrade?: (upgrade: Upgrade) => void;
   /** Called when a TLS handshake fails. `address` is the client's, or empty if it is no longer known. */
@@ -51,7 +51,10 @@ const RECEIVE_BYTES_MAX = 4 * 1024 * 1024;
 const KEEPALIVE_TIME_MS = 30_000;
 const KEEPALIVE_TIMEOUT_MS = 10_000;
 const HANDSHAKE_TIMEOUT_MS = 10_000;
-/** If a call is answered before the client has finished sending, the client may keep sending for at least this long. */
+/**
+ * If a call is answered before the client has finished sending, the client may keep sending for at least this
+ * long.
+ */
 const LINGER_MS = 5000;
 
 /** Limits for one HTTP/2 connection; see also `connection.ts`. */
@@ -60,19 +63,21 @@ const HTTP2_OPTIONS: http2.ServerOptions = {
     initialWindowSize: 1024 * 1024,
     maxHeaderListSize: 64 * 1024,
   },
-  // The memory limit in megabytes for streams, headers and unread responses. Above this limit, new streams are rejected.
+  // The memory limit in megabytes for streams, headers and unread responses. Above this limit, new streams
+  // are rejected.
   maxSessionMemory: 512,
   // The connection is closed if the client sends more than this many invalid frames.
   maxSessionInvalidFrames: 100,
   maxSessionRejectedStreams: 1000,
-  // The rate limit for stream cancellations by a client (burst, and rate per second). Cancelling many watches at once is legitimate.
+  // The rate limit for stream cancellations by a client (burst, and rate per second). Cancelling many watches
+  // at once is legitimate.
   streamResetBurst: 5000,
   streamResetRate: 500,
 };
 
 /**
- * Serves gRPC services on any number of addresses. Node (nghttp2) provides HTTP/2; this class adds gRPC's message framing, statuses,
- * deadlines and limits.
+ * Serves gRPC services on any number of addresses. Node (nghttp2) provides HTTP/2; this class adds gRPC's
+ * message framing, statuses, deadlines and limits.
  */
 export class GrpcServer {
   readonly #methods = new Methods();
@@ -106,7 +111,8 @@ export class GrpcServer {
     this.#onRejected = options.onRejected;
     this.#http1 = http.createServer(options.onHttp ?? upgradeRequired);
     this.#http1.on('clientError', rejectMalformedRequest);
-    // Node only enforces request timeouts after the 'listening' event. This server never listens itself, so emit the event here.
+    // Node only enforces request timeouts after the 'listening' event. This server never listens itself, so
+    // emit the event here.
     this.#http1.emit('listening');
     if (options.onUpgrade !== undefined) this.#upgradeBy(options.onUpgrade);
     this.#http2.on('session', (session) => this.#connected(session));
@@ -127,7 +133,8 @@ export class GrpcServer {
   }
 
   /**
-   * Listens on `address` and resolves to the bound port. With port 0, the system chooses a free port. Serves plaintext unless `tls` is set.
+   * Listens on `address` and resolves to the bound port. With port 0, the system chooses a free port. Serves
+   * plaintext unless `tls` is set.
    */
   async listen(address: string, tls?: ServerTls): Promise<number> {
     const listener = new Listener(
@@ -181,7 +188,8 @@ export class GrpcServer {
 
   #upgradeBy(onUpgrade: (upgrade: Upgrade) => void): void {
     this.#http1.on('upgrade', (request, socket: Socket, head) => {
-      // Our upgrade requests have no body. Until a body has arrived, Node.js passes a wrapper instead of the socket.
+      // Our upgrade requests have no body. Until a body has arrived, Node.js passes a wrapper instead of the
+      // socket.
       if (!request.complete) return void socket.destroy();
       this.#upgraded.add(socket);
       socket.on('close', () => this.#upgraded.delete(socket));

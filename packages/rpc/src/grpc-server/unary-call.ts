@@ -4,7 +4,10 @@ import type { Method } from './methods.ts';
 
 type UnaryMethod = Extract<Method, { kind: 'unary' }>;
 
-/** A unary call. The handler starts as soon as the request arrives, even if the client has not half-closed the stream yet. */
+/**
+ * A unary call. The handler starts as soon as the request arrives, even if the client has not half-closed the
+ * stream yet.
+ */
 export class UnaryCall extends Call<UnaryMethod> {
   #isStarted = false;
 

@@ -1,6 +1,6 @@
 /**
- * Decodes standard base64. Padding is required, as in Go's decoder, and line breaks are ignored. @throws Error with the offset of the
- * invalid byte, as in Go
+ * Decodes standard base64. Padding is required, as in Go's decoder, and line breaks are ignored. @throws
+ * Error with the offset of the invalid byte, as in Go
  */
 export function bytesFrom(text: string): Buffer {
   const bad = GOOD.test(text) ? -1 : firstBadByte(text);

@@ -1,6 +1,7 @@
 /**
- * Parses JSON like Go's streaming `encoding/json` decoder: one value at a time, with numbers kept as text, because a double cannot hold
- * 64-bit integers. Errors use Go's messages, which are visible to clients of etcd's gateway.
+ * Parses JSON like Go's streaming `encoding/json` decoder: one value at a time, with numbers kept as text,
+ * because a double cannot hold 64-bit integers. Errors use Go's messages, which are visible to clients of
+ * etcd's gateway.
  */
 export type JsonValue = null | boolean | string | JsonNumber | readonly JsonValue[] | JsonObject;
 /** A JSON object with its keys in source order. It is a Map, so that no key has a special meaning. */
@@ -24,10 +25,14 @@ const DEPTH_MAX = 100;
 /** Thrown if the input ends in the middle of a value. */
 class Incomplete extends Error {}
 
-/** Parses the first JSON value in a body and ignores the rest. Returns undefined for an empty body. @throws JsonSyntaxError */
+/**
+ * Parses the first JSON value in a body and ignores the rest. Returns undefined for an empty body. @throws
+ * JsonSyntaxError
+ */
 export function readJson(text: string): JsonValue | undefined {
   try {
-    // The parser needs a following character to detect the end of a number, so append a space if the text ends with a digit.
+    // The parser needs a following character to detect the end of a number, so append a space if the text
+    // ends with a digit.
     return new Reader(/\d$/.test(text) ? `${text} ` : text).value(0);
   } catch (error) {
     if (!(error instanceof Incomplete)) throw error;

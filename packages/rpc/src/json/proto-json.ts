@@ -6,10 +6,12 @@ import { bytesFrom } from './go-base64.ts';
 import { JsonNumber, type JsonObject, type JsonValue, readJson } from './go-json.ts';
 
 /**
- * Converts the messages of a `.proto` file to and from JSON, like Go's `jsonpb` with the original field names. 64-bit integers become
- * strings, bytes become base64, and enums become their names. Zero and absent fields are omitted.
+ * Converts the messages of a `.proto` file to and from JSON, like Go's `jsonpb` with the original field
+ * names. 64-bit integers become strings, bytes become base64, and enums become their names. Zero and absent
+ * fields are omitted.
  *
- * Messages are passed in and returned as encoded protobuf bytes, so their in-memory representation does not matter.
+ * Messages are passed in and returned as encoded protobuf bytes, so their in-memory representation does not
+ * matter.
  */
 export interface ProtoJson {
   method(service: string, name: string): MethodJson;
@@ -23,8 +25,8 @@ type FieldValue = Int64 | string | boolean | Uint8Array | null | Fields | FieldV
 
 export interface MethodJson {
   /**
-   * Converts JSON to an encoded request, ignoring unknown fields. @throws Error with jsonpb's message if the JSON does not match the
-   * message type
+   * Converts JSON to an encoded request, ignoring unknown fields. @throws Error with jsonpb's message if the
+   * JSON does not match the message type
    */
   readonly requestFromJson: (value: JsonValue | undefined) => Buffer;
   readonly responseToJson: (bytes: Uint8Array) => string;
@@ -137,20 +139,27 @@ function enumFrom(type: protobuf.Enum, json: JsonValue): number {
   return Number(json.text);
 }
 
-/** Returns an enum's Go name: `.etcdserverpb.RangeRequest.SortOrder` becomes `etcdserverpb.RangeRequest_SortOrder`. */
+/**
+ * Returns an enum's Go name: `.etcdserverpb.RangeRequest.SortOrder` becomes
+ * `etcdserverpb.RangeRequest_SortOrder`.
+ */
 function goName(type: protobuf.Enum): string {
   const [, pkg, ...names] = type.fullName.split('.');
   return `${pkg}.${names.join('_')}`;
 }
 
-/** Parses an integer, which may be quoted in the JSON. Returns a number if that represents it exactly, and a bigint otherwise. */
+/**
+ * Parses an integer, which may be quoted in the JSON. Returns a number if that represents it exactly, and a
+ * bigint otherwise.
+ */
 function integerFrom(field: protobuf.Field, json: JsonValue): Int64 {
   const number = typeof json === 'string' ? unquoted(json) : json;
   if (!(number instanceof JsonNumber)) throw mismatch(number, field.type);
   const outside = new Error(
     `json: cannot unmarshal number ${number.text} into Go value of type ${field.type}`,
   );
-  // A 64-bit integer has at most 20 digits plus a sign. Reject longer numbers without parsing them, because that would be slow.
+  // A 64-bit integer has at most 20 digits plus a sign. Reject longer numbers without parsing them, because
+  // that would be slow.
   if (number.text.length > 21 || !/^-?\d+$/.test(number.text)) throw outside;
   const value = BigInt(number.text);
   const bits = isLong(field) ? 64 : 32;

@@ -1,6 +1,6 @@
 /**
- * Finds the boundaries between JSON values in a stream that arrives in chunks of any size. It reads each character once, so many small
- * chunks take no longer than one large one.
+ * Finds the boundaries between JSON values in a stream that arrives in chunks of any size. It reads each
+ * character once, so many small chunks take no longer than one large one.
  */
 export class ValueSplitter {
   #held = '';
@@ -14,8 +14,8 @@ export class ValueSplitter {
   }
 
   /**
-   * Adds the next piece of the stream, and returns the text of each JSON value that is now complete. Invalid JSON may be split at arbitrary
-   * points, and fails later when it is parsed.
+   * Adds the next piece of the stream, and returns the text of each JSON value that is now complete. Invalid
+   * JSON may be split at arbitrary points, and fails later when it is parsed.
    */
   push(piece: string): string[] {
     const values: string[] = [];
@@ -30,8 +30,8 @@ export class ValueSplitter {
   }
 
   /**
-   * Returns the text that remains at the end of the stream. This can be a value that is not an object or array, an incomplete value, or
-   * whitespace.
+   * Returns the text that remains at the end of the stream. This can be a value that is not an object or
+   * array, an incomplete value, or whitespace.
    */
   rest(): string {
     const text = this.#held;

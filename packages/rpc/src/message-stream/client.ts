@@ -15,14 +15,17 @@ export interface MessageStreamOptions {
   readonly protocol: string;
   readonly headers: Readonly<Record<string, string>>;
   /**
-   * The ping interval. The connection is closed if a ping is still unanswered when the next one is due, or if the server takes this long to
-   * accept the upgrade.
+   * The ping interval. The connection is closed if a ping is still unanswered when the next one is due, or if
+   * the server takes this long to accept the upgrade.
    */
   readonly keepaliveTimeMs: number;
   readonly onOpen: () => void;
   /** Reports the round-trip time of each ping. */
   readonly onRoundTrip: (ms: number) => void;
-  /** Called once, unless the caller has cancelled the stream. If the server rejected the request, the error contains the server's text. */
+  /**
+   * Called once, unless the caller has cancelled the stream. If the server rejected the request, the error
+   * contains the server's text.
+   */
   readonly onEnd: (error: Error) => void;
 }
 
@@ -31,8 +34,8 @@ export const PING = frameOf(new Uint8Array(0));
 const REFUSAL_LENGTH_MAX = 4096;
 
 /**
- * Sends messages to a server on a connection that begins as an HTTP/1.1 request and is then upgraded, so that messages are written directly
- * to the socket. `acceptMessages` is the other end.
+ * Sends messages to a server on a connection that begins as an HTTP/1.1 request and is then upgraded, so that
+ * messages are written directly to the socket. `acceptMessages` is the other end.
  */
 export class MessageStream {
   readonly #options: MessageStreamOptions;
@@ -50,8 +53,8 @@ export class MessageStream {
     this.#options = options;
     this.#connecting = connectSocket(options.url, options.tls, 'http/1.1');
     this.#connecting.on('error', (error) => this.#end(error));
-    // Create the HTTP request only after the socket has connected. Otherwise, each retry of an unreachable address would spend most of its
-    // work on a request that is never sent.
+    // Create the HTTP request only after the socket has connected. Otherwise, each retry of an unreachable
+    // address would spend most of its work on a request that is never sent.
     this.#connecting.on(isSecure(options.url) ? 'secureConnect' : 'connect', () => this.#ask());
     this.#keepalive = setInterval(() => this.#ping(), options.keepaliveTimeMs);
   }

@@ -10,8 +10,8 @@ export interface MessageSocketOptions {
 }
 
 /**
- * A connection that sends and receives whole messages. As in gRPC, each frame has a flag byte (0), a length and the payload. `write` sends
- * synchronously if the socket's buffer has room.
+ * A connection that sends and receives whole messages. As in gRPC, each frame has a flag byte (0), a length
+ * and the payload. `write` sends synchronously if the socket's buffer has room.
  */
 export class MessageSocket {
   readonly #socket: Socket;

@@ -88,7 +88,8 @@ test("a rejected stream ends with the server's error text", async (t) => {
 
 test('pings keep an idle stream open, and are not delivered as messages', async (t) => {
   const { url, heard, sockets } = await listener(t);
-  // The ping interval is also the ping timeout, so it must be long enough to tolerate a stall of the test process.
+  // The ping interval is also the ping timeout, so it must be long enough to tolerate a stall of the test
+  // process.
   const { roundTripsMs } = speaker(t, url, 500);
   await eventually('some pings', () => roundTripsMs.length >= 3);
   assert.deepEqual(heard, []);

@@ -98,7 +98,8 @@ function preempt(
   state.metrics?.preempted(victims.length);
   log.info('preempting', { key: info.key, node: nodeName, victims: victims.map(({ key }) => key) });
 
-  // Lower-priority pods that are nominated to this node may no longer fit there, so they have to look for a node again.
+  // Lower-priority pods that are nominated to this node may no longer fit there, so they have to look for a
+  // node again.
   for (const { key, pod, priority } of state.nominator.all().get(nodeName) ?? []) {
     if (priority >= info.priority) continue;
     state.nominator.drop(key);

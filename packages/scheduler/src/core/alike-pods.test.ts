@@ -20,7 +20,8 @@ const affinityTo = (zone: string) => [
 ];
 const TAINTS = [[], [], [{ key: 'x', effect: 'NoSchedule' }], [{ key: 'x', effect: 'PreferNoSchedule' }]];
 /**
- * Each entry changes one plugin input. If a plugin's `dependsOn` omits that input, the plugin returns a stale result and the test fails.
+ * Each entry changes one plugin input. If a plugin's `dependsOn` omits that input, the plugin returns a stale
+ * result and the test fails.
  */
 const CHANGES: readonly PodOptions[] = [
   ...['0', '100m', '500m', '1500m'].map((cpu) => ({ cpu })),

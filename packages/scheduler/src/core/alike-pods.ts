@@ -1,7 +1,8 @@
 /**
- * Caches plugin results for unchanged nodes. This pays off because similar pods usually arrive one after another, and scheduling a pod
- * changes only one node. If a plugin declares its inputs in `dependsOn`, its results are reused when the next pod has the same inputs. The
- * cache only saves CPU time and never changes a decision (docs/internals/adr/0057-per-pod-cost.md).
+ * Caches plugin results for unchanged nodes. This pays off because similar pods usually arrive one after
+ * another, and scheduling a pod changes only one node. If a plugin declares its inputs in `dependsOn`, its
+ * results are reused when the next pod has the same inputs. The cache only saves CPU time and never changes a
+ * decision (docs/internals/adr/0057-per-pod-cost.md).
  */
 import type { ClusterView, FilterPlugin, Profile, Rejection, ScorePlugin } from './framework.ts';
 import type { NodeInfo } from './node-info.ts';
@@ -40,10 +41,12 @@ function rememberingScore(plugin: ScorePlugin): ScorePlugin {
 
 type Judge<T> = (node: NodeInfo) => T;
 
-/** Returns a function that wraps `judge`, so that it is only asked again if `needs` or the node has changed. */
+/**
+ * Returns a function that wraps `judge`, so that it is only asked again if `needs` or the node has changed.
+ */
 export function createMemory<T>(): (needs: unknown, cluster: ClusterView, judge: Judge<T>) => Judge<T> {
-  // `states` and `results` are indexed by the node's position in the list. It is safe if positions change, because a result is reused only
-  // if the state stored with it is the node's current state.
+  // `states` and `results` are indexed by the node's position in the list. It is safe if positions change,
+  // because a result is reused only if the state stored with it is the node's current state.
   let last = { inputKey: '', states: [] as (object | undefined)[], results: [] as (T | undefined)[] };
   return (needs, { nodes }, judge) => {
     if (needs === undefined) return judge;

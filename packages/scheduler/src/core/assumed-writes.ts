@@ -1,6 +1,6 @@
 /**
- * Writes to volumes and claims that the watch has not reported yet, so that the next pod does not choose the same volume. An entry is keyed
- * by the cached object, so it expires when the watch replaces that object.
+ * Writes to volumes and claims that the watch has not reported yet, so that the next pod does not choose the
+ * same volume. An entry is keyed by the cached object, so it expires when the watch replaces that object.
  */
 export class AssumedWrites {
   readonly #written = new WeakMap<object, object>();

@@ -9,8 +9,8 @@
  *
  * Invariants
  *   SCHED-2  a pod is on one node at most, and the node's resource totals include it exactly once
- *   SCHED-3  an assumed pod reserves its resources until the watch shows it bound or deleted, or the binding is
- *            known to have failed
+ *   SCHED-3  an assumed pod reserves its resources until the watch shows it bound or deleted, or the binding
+ *            is known to have failed
  */
 import { assertShared } from '@kubelab/component-base';
 import { type AnyNode, NodeInfo } from './node-info.ts';
@@ -87,7 +87,8 @@ export class SchedulerCache {
     this.#place(info, nodeName, true);
   }
   /**
-   * Removes an assumed pod after its binding failed. Does nothing if the watch has reported a different state in the meantime (SCHED-3).
+   * Removes an assumed pod after its binding failed. Does nothing if the watch has reported a different state
+   * in the meantime (SCHED-3).
    */
   forget(key: string, uid: string): void {
     const placed = this.#placed.get(key);

@@ -68,7 +68,8 @@ test('cached pod counts per topology domain equal a full recount after random ch
     const nodes = cache.nodes();
     for (const each of nodes)
       assert.deepEqual(each.podsWithAffinity, [...each.pods()].filter(hasPodAffinity), `step ${step}`);
-    // Change only one input per step. If the cache key omits that input, the cache returns stale counts and the test fails.
+    // Change only one input per step. If the cache key omits that input, the cache returns stale counts and
+    // the test fails.
     const [key, from] = pick(Object.entries(choices));
     const { namespace, nodeSelector, tolerations, neededKeys, ...rest } = Object.assign(asked, {
       [key]: pick<unknown>(from),

@@ -1,7 +1,7 @@
 /**
- * Counts the matching pods in each topology domain. Topology spreading needs these counts each time a pod is scheduled. When a Deployment's
- * pods are scheduled in a row, only one node changes from one pod to the next. `countByDomain` therefore caches its sums and recounts only
- * the changed nodes.
+ * Counts the matching pods in each topology domain. Topology spreading needs these counts each time a pod is
+ * scheduled. When a Deployment's pods are scheduled in a row, only one node changes from one pod to the next.
+ * `countByDomain` therefore caches its sums and recounts only the changed nodes.
  */
 import type { NodeInfo } from './node-info.ts';
 import type { AnyPod, PodInfo } from './pod-info.ts';
@@ -47,8 +47,8 @@ interface Tally {
 }
 
 /**
- * A cache of pod counts, keyed by node list and then by query. Adding or removing a node invalidates it, because the scheduler cache then
- * creates a new node list.
+ * A cache of pod counts, keyed by node list and then by query. Adding or removing a node invalidates it,
+ * because the scheduler cache then creates a new node list.
  */
 const tallies = new WeakMap<readonly NodeInfo[], Map<string, Tally>>();
 const QUESTIONS_MAX = 32;
@@ -87,7 +87,8 @@ export function countByDomain(
 /** Builds the cache key from every input that `sharesFor` reads. */
 function textOf({ pod: { metadata, spec }, constraint, neededKeys }: DomainQuestion): string {
   const { topologyKey, selector, honorsAffinity, honorsTaints } = constraint;
-  // A selector without requirements matches either everything or nothing, and `isEmpty` distinguishes the two.
+  // A selector without requirements matches either everything or nothing, and `isEmpty` distinguishes the
+  // two.
   const pods = [metadata.namespace, selector.requirements, selector.isEmpty];
   const affinity = honorsAffinity && [spec.nodeSelector, spec.affinity?.nodeAffinity];
   return JSON.stringify([pods, topologyKey, neededKeys, affinity, honorsTaints && [spec.tolerations]]);

@@ -1,8 +1,8 @@
 import type { Diagnosis, Verdict } from './select-node.ts';
 
 /**
- * Formats the message of upstream's FitError, such as `0/3 nodes are available: 1 Too many pods, 2 Insufficient cpu. no new claims to
- * deallocate, preemption: …`.
+ * Formats the message of upstream's FitError, such as `0/3 nodes are available: 1 Too many pods, 2
+ * Insufficient cpu. no new claims to deallocate, preemption: …`.
  */
 export function fitMessage(
   diagnosis: Diagnosis,

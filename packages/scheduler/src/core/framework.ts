@@ -25,13 +25,22 @@ import type {
 import type { AnyNode, NodeInfo } from './node-info.ts';
 import type { AnyPod, PodInfo } from './pod-info.ts';
 
-/** The reason why a node was rejected. If `filter` returns a Rejection instead of a `NodeFilter`, all nodes are rejected. */
+/**
+ * The reason why a node was rejected. If `filter` returns a Rejection instead of a `NodeFilter`, all nodes
+ * are rejected.
+ */
 export interface Rejection {
-  /** Upstream's reason messages, such as `Insufficient cpu`. The FailedScheduling event reports the number of nodes for each reason. */
+  /**
+   * Upstream's reason messages, such as `Insufficient cpu`. The FailedScheduling event reports the number of
+   * nodes for each reason.
+   */
   readonly reasons: readonly string[];
   /** True if removing pods from the node would not help. */
   readonly isUnresolvable?: boolean;
-  /** True if the filter hit an error. The attempt then fails even if another node fits, so that the error is not hidden. */
+  /**
+   * True if the filter hit an error. The attempt then fails even if another node fits, so that the error is
+   * not hidden.
+   */
   readonly isError?: boolean;
 }
 
@@ -64,38 +73,43 @@ export interface QueueingHints {
 export interface Rule {
   readonly name: string;
   /**
-   * Returns the parts of the pod that this plugin depends on, as JSON data. Returns undefined if the plugin's result for this pod also
-   * depends on other cluster state.
+   * Returns the parts of the pod that this plugin depends on, as JSON data. Returns undefined if the plugin's
+   * result for this pod also depends on other cluster state.
    *
-   * This is an optional optimization. If two pods return equal data, the plugin's result for one is reused for the other on nodes that have
-   * not changed (`alike-pods.ts`).
+   * This is an optional optimization. If two pods return equal data, the plugin's result for one is reused
+   * for the other on nodes that have not changed (`alike-pods.ts`).
    */
   readonly dependsOn?: (pod: PodInfo) => unknown;
 }
 
 export interface FilterPlugin extends Rule {
   /**
-   * The events that may make a pod schedulable after this plugin rejected it. If none of them occurs, the pod is only retried by the
-   * five-minute flush.
+   * The events that may make a pod schedulable after this plugin rejected it. If none of them occurs, the pod
+   * is only retried by the five-minute flush.
    */
   readonly wakesOn: readonly ClusterEvent[];
   readonly hints?: QueueingHints;
   /**
-   * True if the plugin's result for a node does not depend on other nodes or other cluster state. In that case, a change to a node does not
-   * requeue a pod while the plugin still rejects that node. Upstream's queueing hints work the same way.
+   * True if the plugin's result for a node does not depend on other nodes or other cluster state. In that
+   * case, a change to a node does not requeue a pod while the plugin still rejects that node. Upstream's
+   * queueing hints work the same way.
    */
   readonly isNodeLocal?: boolean;
   /**
    * True if `filter` does not read the cluster's pods, or its `NodeFilter` subtracts the `removed` ones.
-   * Preemption then calls `filter` once, instead of once for each possible victim. `isNodeLocal` implies this.
+   * Preemption then calls `filter` once, instead of once for each possible victim. `isNodeLocal` implies
+   * this.
    */
   readonly isPreparedOnce?: boolean;
   /**
-   * If the pod restricts itself to specific nodes by name, returns those names (upstream's PreFilterResult). Other nodes are ruled out
-   * before any filter runs.
+   * If the pod restricts itself to specific nodes by name, returns those names (upstream's PreFilterResult).
+   * Other nodes are ruled out before any filter runs.
    */
   nodeNames?(pod: PodInfo): ReadonlySet<string> | undefined;
-  /** Returns a function that checks one node, a rejection for all nodes, or undefined if the plugin does not apply to this pod. */
+  /**
+   * Returns a function that checks one node, a rejection for all nodes, or undefined if the plugin does not
+   * apply to this pod.
+   */
   filter(pod: PodInfo, cluster: ClusterView): NodeFilter | Rejection | undefined;
 }
 
@@ -107,8 +121,8 @@ export interface NodeScorer {
 
 export interface ScorePlugin extends Rule {
   /**
-   * Returns a function that scores one node, or undefined if the plugin has no preference for this pod. `nodes` are the nodes that passed
-   * the filters.
+   * Returns a function that scores one node, or undefined if the plugin has no preference for this pod.
+   * `nodes` are the nodes that passed the filters.
    */
   score(pod: PodInfo, cluster: ClusterView, nodes: readonly NodeInfo[]): NodeScorer | undefined;
 }
@@ -132,11 +146,16 @@ export type ClusterEvent =
   | 'PodGroup'
   | 'Namespace';
 
-/** The cluster state available to plugins. It does not change while a pod is being scheduled, because scheduling is synchronous. */
+/**
+ * The cluster state available to plugins. It does not change while a pod is being scheduled, because
+ * scheduling is synchronous.
+ */
 export interface ClusterView {
   readonly nodes: readonly NodeInfo[];
   readonly objects: ClusterObjects;
-  /** If this returns false, no assigned pod has pod affinity, and plugins need not search the nodes for one. */
+  /**
+   * If this returns false, no assigned pod has pod affinity, and plugins need not search the nodes for one.
+   */
   readonly hasPodsWithAffinity?: () => boolean;
 }
 
@@ -161,13 +180,16 @@ export interface ClusterObjects {
 
 /** Computes which devices a pod would get (dynamic resource allocation). */
 export interface DevicePlans {
-  /** Returns the plan, a string that explains why the pod has to wait, or undefined if the pod needs no devices. */
+  /**
+   * Returns the plan, a string that explains why the pod has to wait, or undefined if the pod needs no
+   * devices.
+   */
   planFor(pod: AnyPod): DevicePlan | string | undefined;
   /** Reports whether DRA drivers provide the extended resource on nodes that have no device plugin for it. */
   provides(resource: string): boolean;
   /**
-   * Called if no node fits the pod. Deallocates the devices that tie the pod to unsuitable nodes. Returns the message for the pod's event,
-   * worded as in upstream.
+   * Called if no node fits the pod. Deallocates the devices that tie the pod to unsuitable nodes. Returns the
+   * message for the pod's event, worded as in upstream.
    */
   deallocateFor(pod: AnyPod): string;
 }
@@ -180,12 +202,15 @@ export interface DevicePlan {
 }
 
 /**
- * A plugin for the Reserve and PreBind extension points. It runs after a node has been chosen for the pod. If it throws, the choice is
- * undone.
+ * A plugin for the Reserve and PreBind extension points. It runs after a node has been chosen for the pod. If
+ * it throws, the choice is undone.
  */
 export interface PreBindPlugin {
   readonly name: string;
-  /** PreBindPreFlight: reports whether `preBind` has work to do. If so, the pod is nominated for its node while `preBind` runs. */
+  /**
+   * PreBindPreFlight: reports whether `preBind` has work to do. If so, the pod is nominated for its node
+   * while `preBind` runs.
+   */
   hasWork?(pod: AnyPod): boolean;
   preBind(pod: AnyPod, nodeName: string, signal: AbortSignal, node: AnyNode): Promise<void>;
   /** Unreserve: called if the pod was not bound after all. */
@@ -197,7 +222,10 @@ export interface BindPlugin {
   bind(pod: AnyPod, nodeName: string): Promise<void>;
 }
 
-/** The arguments of DefaultPreemption. They set how many candidate nodes preemption compares before it chooses the best one. */
+/**
+ * The arguments of DefaultPreemption. They set how many candidate nodes preemption compares before it chooses
+ * the best one.
+ */
 export interface PreemptionSearch {
   readonly minCandidateNodesPercentage?: number;
   readonly minCandidateNodesAbsolute?: number;
@@ -210,11 +238,14 @@ export interface Profile {
   readonly scores: readonly { readonly plugin: ScorePlugin; readonly weight: number }[];
   readonly canPreempt: boolean;
   readonly preemption?: PreemptionSearch | undefined;
-  /** The time limit for choosing a pod's devices on one node (`filterTimeout`). If 0 or unset, only the number of steps is limited. */
+  /**
+   * The time limit for choosing a pod's devices on one node (`filterTimeout`). If 0 or unset, only the number
+   * of steps is limited.
+   */
   readonly deviceSearchMs?: number | undefined;
   /**
-   * The search for feasible nodes stops once it has found this percentage of the cluster's nodes. If 0 or unset, the percentage depends on
-   * the cluster's size.
+   * The search for feasible nodes stops once it has found this percentage of the cluster's nodes. If 0 or
+   * unset, the percentage depends on the cluster's size.
    */
   readonly percentageOfNodesToScore?: number | undefined;
 }

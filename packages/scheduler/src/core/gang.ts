@@ -1,6 +1,6 @@
 /**
- * Gang scheduling: the pods of a group are either all placed together, or none is (`scheduling.k8s.io` PodGroup with
- * `schedulingPolicy.gang`).
+ * Gang scheduling: the pods of a group are either all placed together, or none is (`scheduling.k8s.io`
+ * PodGroup with `schedulingPolicy.gang`).
  */
 import type { PodGroup } from '@kubelab/api';
 import type { Lister } from '@kubelab/client';
@@ -21,8 +21,8 @@ export type GangState =
   | { readonly is: 'no-gang' }
   | { readonly is: 'waiting'; readonly why: string }
   /**
-   * `missing` is the number of pods that still have to be placed together. If `domains` is set, all of these pods must be placed in the
-   * same domain from that list.
+   * `missing` is the number of pods that still have to be placed together. If `domains` is set, all of these
+   * pods must be placed in the same domain from that list.
    */
   | { readonly is: 'complete'; readonly missing: number; readonly domains?: readonly TopologyDomain[] };
 
@@ -33,8 +33,8 @@ export interface TopologyDomain {
 }
 
 /**
- * Checks whether the group has at least `minCount` pods. It counts the group's unscheduled pods (`waitingCount`) and those already on
- * `nodes`.
+ * Checks whether the group has at least `minCount` pods. It counts the group's unscheduled pods
+ * (`waitingCount`) and those already on `nodes`.
  */
 export function gangStateOf(
   key: string,
@@ -69,7 +69,10 @@ function domainsOf(key: string, nodes: readonly NodeInfo[]): TopologyDomain[] {
   return [...values].toSorted().map((value) => ({ key, value }));
 }
 
-/** Creates a filter that only accepts nodes in this topology domain, so that the pods of a group stay together. */
+/**
+ * Creates a filter that only accepts nodes in this topology domain, so that the pods of a group stay
+ * together.
+ */
 export function domainFilter({ key, value }: TopologyDomain): FilterPlugin {
   const reasons = [`node(s) were outside the pod group's topology domain`];
   return {

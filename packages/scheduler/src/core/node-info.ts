@@ -55,11 +55,17 @@ export class NodeInfo {
   pods(): MapIterator<PodInfo> {
     return this.#pods.values();
   }
-  /** The pods with affinity or anti-affinity terms. Most pods have none, so this saves plugins from scanning all pods. */
+  /**
+   * The pods with affinity or anti-affinity terms. Most pods have none, so this saves plugins from scanning
+   * all pods.
+   */
   get podsWithAffinity(): readonly PodInfo[] {
     return this.#withAffinity;
   }
-  /** A token that is replaced on every change to the node or its pods. Caches compare it to detect stale results. */
+  /**
+   * A token that is replaced on every change to the node or its pods. Caches compare it to detect stale
+   * results.
+   */
   get state(): object {
     return this.#state;
   }

@@ -1,7 +1,9 @@
 import type { PodInfo } from './pod-info.ts';
 import type { Nominations } from './select-node.ts';
 
-/** Tracks pods that have preempted others and are waiting for the victims to terminate (upstream's nominator). */
+/**
+ * Tracks pods that have preempted others and are waiting for the victims to terminate (upstream's nominator).
+ */
 export class Nominator {
   readonly #nodeOf = new Map<string, string>();
   readonly #byNode = new Map<string, PodInfo[]>();

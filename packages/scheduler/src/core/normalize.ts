@@ -1,6 +1,9 @@
 import { SCORE_MAX } from './framework.ts';
 
-/** Scales scores so that the highest becomes 100. With `reverse`, the scale is inverted, so that the highest becomes 0. */
+/**
+ * Scales scores so that the highest becomes 100. With `reverse`, the scale is inverted, so that the highest
+ * becomes 0.
+ */
 export function scaleToMax(scores: readonly number[], reverse = false): number[] {
   const max = Math.max(0, ...scores);
   if (max === 0) return scores.map(() => (reverse ? SCORE_MAX : 0));

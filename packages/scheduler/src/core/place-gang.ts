@@ -24,7 +24,10 @@ export interface GangPlaces {
   readonly left: readonly { readonly queued: QueuedPod; readonly diagnosis: Diagnosis }[];
 }
 
-/** Simulates scheduling all pods of a gang, and picks the domain that fits the most pods. The first domain wins a tie. */
+/**
+ * Simulates scheduling all pods of a gang, and picks the domain that fits the most pods. The first domain
+ * wins a tie.
+ */
 export function placeGang(
   pods: readonly QueuedPod[],
   domains: Extract<GangState, { is: 'complete' }>['domains'],
@@ -40,7 +43,10 @@ export function placeGang(
     .reduce((best, next) => (next.placed.length > best.placed.length ? next : best));
 }
 
-/** Places the pods one by one, assuming each pod in the cache before placing the next. The cache is restored at the end. */
+/**
+ * Places the pods one by one, assuming each pod in the cache before placing the next. The cache is restored
+ * at the end.
+ */
 function placeTogether(pods: readonly QueuedPod[], profile: Profile, cluster: Cluster): GangPlaces {
   const { cache, objects, nominator, random } = cluster;
   const placed: GangPlaces['placed'][number][] = [];

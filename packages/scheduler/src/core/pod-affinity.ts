@@ -1,4 +1,7 @@
-/** Evaluates pod affinity and anti-affinity terms: matches pods against them, and counts the matches in each topology domain. */
+/**
+ * Evaluates pod affinity and anti-affinity terms: matches pods against them, and counts the matches in each
+ * topology domain.
+ */
 import {
   type DeepReadonly,
   type LabelMatcher,
@@ -33,8 +36,8 @@ export function affinityTermOf(pod: AnyPod, term: DeepReadonly<PodAffinityTerm>)
 }
 
 /**
- * Builds the label matcher for a term. `matchLabelKeys` selects pods with the same label value as this pod (e.g. `pod-template-hash`);
- * `mismatchLabelKeys` selects pods with any other value.
+ * Builds the label matcher for a term. `matchLabelKeys` selects pods with the same label value as this pod
+ * (e.g. `pod-template-hash`); `mismatchLabelKeys` selects pods with any other value.
  */
 export function selectorOf(
   { labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] }: DeepReadonly<PodAffinityTerm>,
@@ -56,7 +59,10 @@ export function termMatches(term: AffinityTerm, other: AnyPod, objects: Namespac
   return isInNamespace && term.selector.matches(other.metadata.labels);
 }
 
-/** A namespace that is not in the cache yet is treated as having no labels, so an empty selector still matches it. */
+/**
+ * A namespace that is not in the cache yet is treated as having no labels, so an empty selector still matches
+ * it.
+ */
 const NO_NAMESPACE = {};
 
 /** Keeps a count for each topology domain, such as `zone=a`. */

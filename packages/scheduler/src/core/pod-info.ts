@@ -19,7 +19,10 @@ export interface PodInfo {
   readonly key: string;
   readonly priority: number;
   readonly requests: ResourceAmounts;
-  /** The CPU (millicores) and memory (bytes) requests used for scoring. Containers without requests count with a default value. */
+  /**
+   * The CPU (millicores) and memory (bytes) requests used for scoring. Containers without requests count with
+   * a default value.
+   */
   readonly nonZero: { readonly cpu: number; readonly memory: number };
   readonly hostPorts: readonly HostPort[];
   readonly affinity: readonly AffinityTerm[];

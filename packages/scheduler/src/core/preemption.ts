@@ -47,7 +47,10 @@ export interface Candidate {
 export interface NoPreemption {
   readonly nodeName?: undefined;
   readonly message: string;
-  /** True if the pod was not eligible to preempt. Such a pod keeps its nomination, unlike one for which no node was found. */
+  /**
+   * True if the pod was not eligible to preempt. Such a pod keeps its nomination, unlike one for which no
+   * node was found.
+   */
   readonly isIneligible?: boolean;
   /** The plugins that rejected a node even without its lower-priority pods. */
   readonly rejectedBy?: readonly string[];
@@ -59,8 +62,8 @@ export type PreemptionPlan = Candidate | NoPreemption;
 export const PREEMPTED = 'PreemptionByScheduler';
 
 /**
- * Upstream's defaults for how many candidate nodes to compare. The number is limited because, on each candidate, the filters run once for
- * every possible victim.
+ * Upstream's defaults for how many candidate nodes to compare. The number is limited because, on each
+ * candidate, the filters run once for every possible victim.
  */
 const CANDIDATES_PERCENTAGE = 10;
 const CANDIDATES_MIN = 100;
@@ -108,7 +111,10 @@ function candidatesWanted(nodeCount: number, search: PreemptionSearch = {}): num
   return Math.max(share, minCandidateNodesAbsolute);
 }
 
-/** Reports whether preempted pods are still terminating on the pod's nominated node, and their deletion can still help. */
+/**
+ * Reports whether preempted pods are still terminating on the pod's nominated node, and their deletion can
+ * still help.
+ */
 function waitsForVictims({ pod, priority }: PodInfo, { cluster, diagnosis }: PreemptionInput): boolean {
   const node = cluster.nodes.find(({ name }) => name === pod.status?.nominatedNodeName);
   if (node === undefined || isHopeless(node, diagnosis)) return false;
@@ -126,7 +132,8 @@ function isHopeless({ name }: NodeInfo, { verdicts, preFilter }: Diagnosis): boo
 }
 
 /**
- * Finds the fewest and least important pods on the node whose removal makes the pod fit, or returns the reasons why preemption cannot help.
+ * Finds the fewest and least important pods on the node whose removal makes the pod fit, or returns the
+ * reasons why preemption cannot help.
  */
 function victimsOn(
   node: NodeInfo,
@@ -141,8 +148,8 @@ function victimsOn(
   const verdict = check(trial, lesser);
   if (verdict !== undefined) return verdict;
 
-  // All lower-priority pods are now removed. Add them back one by one, keeping each if the incoming pod still fits. Try the pods whose
-  // eviction would violate a disruption budget first, then the others by importance.
+  // All lower-priority pods are now removed. Add them back one by one, keeping each if the incoming pod still
+  // fits. Try the pods whose eviction would violate a disruption budget first, then the others by importance.
   const { violating, others } = splitByBudgets(lesser, objects);
   const victims: PodInfo[] = [];
   let violationCount = 0;
@@ -158,8 +165,8 @@ function victimsOn(
 }
 
 /**
- * Splits pods by whether evicting them would violate a disruption budget. Each pod uses up one allowed disruption of every budget that
- * matches it.
+ * Splits pods by whether evicting them would violate a disruption budget. Each pod uses up one allowed
+ * disruption of every budget that matches it.
  */
 function splitByBudgets(pods: readonly PodInfo[], objects: ClusterObjects) {
   const left = new Map<DeepReadonly<PodDisruptionBudget>, number>();
@@ -216,12 +223,14 @@ function startOf({ pod }: PodInfo): number {
 }
 
 /**
- * Orders candidate nodes by least harm. The criteria, in order, are: fewest violated disruption budgets, lowest priority of the most
- * important victim, lowest sum of victim priorities, fewest victims, and latest victim start time.
+ * Orders candidate nodes by least harm. The criteria, in order, are: fewest violated disruption budgets,
+ * lowest priority of the most important victim, lowest sum of victim priorities, fewest victims, and latest
+ * victim start time.
  */
 function compareCandidates(a: Candidate, b: Candidate): number {
   const highest = ({ victims }: Candidate) => victims[0]?.priority ?? Number.NEGATIVE_INFINITY;
-  // Add 2^31 to each priority, as upstream does. Otherwise, with negative priorities, more victims would yield a lower sum.
+  // Add 2^31 to each priority, as upstream does. Otherwise, with negative priorities, more victims would
+  // yield a lower sum.
   const sum = ({ victims }: Candidate) =>
     victims.reduce((total, { priority }) => total + priority + 2 ** 31, 0);
   const latest = ({ victims }: Candidate) => (victims[0] === undefined ? 0 : startOf(victims[0]));

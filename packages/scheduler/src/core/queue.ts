@@ -18,7 +18,8 @@
  *
  * Invariants
  *   SCHQ-1  a pod is in only one place
- *   SCHQ-2  an event moves exactly those unschedulable pods that were rejected by a plugin registered for that event
+ *   SCHQ-2  an event moves exactly those unschedulable pods that were rejected by a plugin registered for
+ *           that event
  *   SCHQ-3  a pod never starves: after five minutes it is tried again without an event
  */
 import { assertShared } from '@kubelab/component-base';
@@ -31,7 +32,10 @@ export interface QueuedPod {
   attemptCount: number;
   /** End of the back-off, in monotonic ms. */
   backoffUntilMs: number;
-  /** True if the last attempt failed with an error. The pod must then wait out its full backoff, even if the queue is otherwise empty. */
+  /**
+   * True if the last attempt failed with an error. The pod must then wait out its full backoff, even if the
+   * queue is otherwise empty.
+   */
   isError: boolean;
   /** The plugins that rejected the pod in its last attempt. If it is empty, any event requeues the pod. */
   rejectedBy: ReadonlySet<string>;
@@ -44,7 +48,10 @@ type Place = 'active' | 'backoff' | 'unschedulable' | 'gated';
 export interface QueueOptions {
   readonly backoffFirstMs: number;
   readonly backoffMaxMs: number;
-  /** Returns the cluster events that can make a pod schedulable after `plugin` has rejected it. Undefined means any event. */
+  /**
+   * Returns the cluster events that can make a pod schedulable after `plugin` has rejected it. Undefined
+   * means any event.
+   */
   readonly wakesOn: (plugin: string) => readonly ClusterEvent[] | undefined;
   /** Called whenever a pod enters the active queue. */
   readonly onActive?: (queued: QueuedPod) => void;
@@ -116,7 +123,10 @@ export class SchedulingQueue {
     this.#put(isGated(pod) ? 'gated' : 'active', queued);
   }
 
-  /** Updates a queued pod. `mayFitNow` is true if the change may make the pod schedulable, so it is false if only the status changed. */
+  /**
+   * Updates a queued pod. `mayFitNow` is true if the change may make the pod schedulable, so it is false if
+   * only the status changed.
+   */
   update(pod: AnyPod, mayFitNow: boolean, nowMs: number): void {
     const info = podInfoOf(pod);
     const known = this.#all.get(info.key);
@@ -133,12 +143,16 @@ export class SchedulingQueue {
     else if (place === 'unschedulable' && mayFitNow) this.#wake(queued, nowMs);
   }
 
-  /** Removes and returns the next pod to schedule. The pod is in none of the queues until `reject` or `retry` puts it back. */
+  /**
+   * Removes and returns the next pod to schedule. The pod is in none of the queues until `reject` or `retry`
+   * puts it back.
+   */
   pop(nowMs: number): QueuedPod | undefined {
     this.#flush(nowMs);
     const priority = Math.max(...this.#active.keys());
     let next = this.#active.get(priority)?.values().next().value;
-    // If the active queue is empty, take a pod from the backoff queue early. Skip pods whose last attempt ended in an error.
+    // If the active queue is empty, take a pod from the backoff queue early. Skip pods whose last attempt
+    // ended in an error.
     next ??= this.#backoff.values().find(({ isError }) => !isError);
     if (next === undefined) return undefined;
     this.delete(next.info.key);
@@ -146,7 +160,10 @@ export class SchedulingQueue {
     return next;
   }
 
-  /** Removes and returns all queued pods that match `isMeant`, so that they can be scheduled together. Gated pods stay. */
+  /**
+   * Removes and returns all queued pods that match `isMeant`, so that they can be scheduled together. Gated
+   * pods stay.
+   */
   take(isMeant: (pod: AnyPod) => boolean): QueuedPod[] {
     const taken: QueuedPod[] = [];
     for (const [key, { place, queued }] of [...this.#all]) {
@@ -175,8 +192,8 @@ export class SchedulingQueue {
   }
 
   /**
-   * Requeues the unschedulable pods that the event may help, and returns how many. The caller can pass `mayAccept` to skip pods that a
-   * plugin would still reject.
+   * Requeues the unschedulable pods that the event may help, and returns how many. The caller can pass
+   * `mayAccept` to skip pods that a plugin would still reject.
    */
   moveOn(
     event: ClusterEvent,
@@ -212,7 +229,10 @@ export class SchedulingQueue {
     return counts;
   }
 
-  /** Returns the next time at which a backoff or the five-minute timeout expires, or undefined if none is pending. */
+  /**
+   * Returns the next time at which a backoff or the five-minute timeout expires, or undefined if none is
+   * pending.
+   */
   nextDueMs(): number | undefined {
     let dueMs = Number.POSITIVE_INFINITY;
     for (const { backoffUntilMs } of this.#backoff.values()) dueMs = Math.min(dueMs, backoffUntilMs);

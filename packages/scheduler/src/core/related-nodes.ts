@@ -1,4 +1,7 @@
-/** Finds the few nodes that matter to a pod's affinity, so that the plugins need not read every pod in the cluster. */
+/**
+ * Finds the few nodes that matter to a pod's affinity, so that the plugins need not read every pod in the
+ * cluster.
+ */
 import { createMemory } from './alike-pods.ts';
 import type { ClusterView } from './framework.ts';
 import type { NodeInfo } from './node-info.ts';
@@ -8,8 +11,8 @@ import { hasPodAffinity, type PodInfo } from './pod-info.ts';
 const remember = createMemory<boolean>();
 
 /**
- * Returns the nodes with a pod that one of this pod's terms selects, or whose terms select this pod. Namespaces
- * are ignored, so that the result for a node holds for all replicas, until the node changes.
+ * Returns the nodes with a pod that one of this pod's terms selects, or whose terms select this pod.
+ * Namespaces are ignored, so that the result for a node holds for all replicas, until the node changes.
  */
 export function relatedNodes(pod: PodInfo, cluster: ClusterView): readonly NodeInfo[] {
   const hasTerms = hasPodAffinity(pod);

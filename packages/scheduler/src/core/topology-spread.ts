@@ -1,6 +1,6 @@
 /**
- * Helpers shared by the PodTopologySpread filter and score plugins. They determine a pod's constraints, and which pods and nodes count
- * towards them.
+ * Helpers shared by the PodTopologySpread filter and score plugins. They determine a pod's constraints, and
+ * which pods and nodes count towards them.
  */
 import {
   isTerminating,
@@ -34,7 +34,8 @@ export function spreadConstraints(
   const all: typeof own = own.length === 0 ? defaults : own;
   const constraints = all.filter((constraint) => constraint.whenUnsatisfiable === whenUnsatisfiable);
   if (constraints.length === 0) return [];
-  // The default constraints spread the pods of the same Service or controller, so they do not apply to a pod that has neither.
+  // The default constraints spread the pods of the same Service or controller, so they do not apply to a pod
+  // that has neither.
   const siblings = own.length === 0 ? cluster.objects.ownerSelector(pod) : undefined;
   if (own.length === 0 && siblings === undefined) return [];
   return constraints.map((constraint) => ({

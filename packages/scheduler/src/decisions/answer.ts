@@ -5,11 +5,12 @@ import { contain, errorMessage } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 
 /**
- * Clients ask the scheduler about a pod through the ConfigMap `QUESTIONS`. A client adds the entry `ask-<id>: default/web-1`. The scheduler
- * replaces it with `answer-<id>`, which the client then removes.
+ * Clients ask the scheduler about a pod through the ConfigMap `QUESTIONS`. A client adds the entry
+ * `ask-<id>: default/web-1`. The scheduler replaces it with `answer-<id>`, which the client then removes.
  *
- * With this design, only users who may write to the ConfigMap can ask. The scheduler needs no open port, and the only idle cost is one
- * watch. Upstream's bootstrap role for the scheduler already allows access to this ConfigMap.
+ * With this design, only users who may write to the ConfigMap can ask. The scheduler needs no open port, and
+ * the only idle cost is one watch. Upstream's bootstrap role for the scheduler already allows access to this
+ * ConfigMap.
  */
 
 const ASK = 'ask-';
@@ -23,7 +24,9 @@ interface Deps extends Pick<ControllerDeps, 'client' | 'clock' | 'log'> {
   readonly explain: (key: string) => PlacementTable | undefined;
 }
 
-/** Watches a ConfigMap for requests to explain a pod's placement, and answers them until `signal` is aborted. */
+/**
+ * Watches a ConfigMap for requests to explain a pod's placement, and answers them until `signal` is aborted.
+ */
 export async function answerQuestions(deps: Deps, signal: AbortSignal): Promise<void> {
   const { client, clock, log } = deps;
   const scope = { namespace: QUESTIONS.namespace, fieldSelector: `metadata.name=${QUESTIONS.name}` };
@@ -45,8 +48,8 @@ async function answerAll(questions: ConfigMap, { client, explain, log }: Deps): 
   try {
     await client.update(ConfigMap, { ...questions, data });
   } catch (error) {
-    // A conflict means that another question was added to the ConfigMap in the meantime. Ignore it, because the next watch event contains
-    // both questions.
+    // A conflict means that another question was added to the ConfigMap in the meantime. Ignore it, because
+    // the next watch event contains both questions.
     if (!isStatus(error, 'Conflict')) throw error;
   }
 }
@@ -54,8 +57,8 @@ async function answerAll(questions: ConfigMap, { client, explain, log }: Deps): 
 type Data = Readonly<Record<string, string>>;
 
 /**
- * Answers the queries about pods that are stored in the ConfigMap's data. Returns the data with each query replaced by its answer, or
- * undefined if there are no queries.
+ * Answers the queries about pods that are stored in the ConfigMap's data. Returns the data with each query
+ * replaced by its answer, or undefined if there are no queries.
  */
 export function answered(data: Data, explain: Deps['explain']): Data | undefined {
   const questions = Object.entries(data).filter(([key]) => key.startsWith(ASK));

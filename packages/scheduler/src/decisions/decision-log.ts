@@ -2,7 +2,10 @@ import type { PodInfo } from '../core/pod-info.ts';
 import type { NodeInfo } from '../core/node-info.ts';
 import type { RuleScores, Verdict } from '../core/select-node.ts';
 
-/** The result of one attempt to schedule a pod. If no node was found, the filter plugins' verdicts are computed later, on demand. */
+/**
+ * The result of one attempt to schedule a pod. If no node was found, the filter plugins' verdicts are
+ * computed later, on demand.
+ */
 export interface Decision {
   readonly info: PodInfo;
   readonly timeMs: number;
@@ -16,11 +19,17 @@ export interface Decision {
 }
 
 export const DECISIONS_MAX = 1000;
-/** The maximum number of nodes in the table that explains a decision. No more nodes than this are stored with the decision. */
+/**
+ * The maximum number of nodes in the table that explains a decision. No more nodes than this are stored with
+ * the decision.
+ */
 export const NODES_MAX = 100;
 const SCORED_MAX = 50;
 
-/** DECIDE-1: keeps the latest scheduling decision per pod, for up to 1,000 pods. When it is full, it drops the oldest decision. */
+/**
+ * DECIDE-1: keeps the latest scheduling decision per pod, for up to 1,000 pods. When it is full, it drops the
+ * oldest decision.
+ */
 export class DecisionLog {
   readonly #decisions = new Map<string, Decision>();
 
@@ -56,7 +65,8 @@ export function placed(
     chosen < SCORED_MAX
       ? all.slice(0, SCORED_MAX)
       : [...all.slice(0, SCORED_MAX - 1), ...all.slice(chosen, chosen + 1)];
-  // Store node names instead of node objects, so that later changes to the nodes do not alter the recorded decision.
+  // Store node names instead of node objects, so that later changes to the nodes do not alter the recorded
+  // decision.
   const compared = kept(nodes).map(({ name }) => name);
   return {
     info,

@@ -31,7 +31,10 @@ export function explainDecision(decision: Decision, profile: Profile, cluster: C
   return { ...head, node, nodes: [...sorted, ...rejectedNodes], advice: [] };
 }
 
-/** Runs every filter instead of stopping at the first rejection, so that users see everything that prevents the placement. */
+/**
+ * Runs every filter instead of stopping at the first rejection, so that users see everything that prevents
+ * the placement.
+ */
 function runAllFilters(
   info: PodInfo,
   everywhere: ReturnType<typeof prepareFilters>,
@@ -76,7 +79,10 @@ function amountText(name: string, amount: number): string {
 
 const ADVICE_MAX = 5;
 
-/** Describes what would have to change for the pod to fit on a node. It considers only the nodes that failed the fewest filters. */
+/**
+ * Describes what would have to change for the pod to fit on a node. It considers only the nodes that failed
+ * the fewest filters.
+ */
 function adviceFor(nodes: readonly PlacementRow[]): string[] {
   const least = nodes[0]?.refusedBy.length;
   if (least === undefined) return ['There is no node at all.'];

@@ -5,7 +5,10 @@ import type { AnyPod } from '../core/pod-info.ts';
 import { missingClaims } from '../core/queue.ts';
 import type { Diagnosis } from '../core/select-node.ts';
 
-/** Returns the reason why the scheduler does not attempt to schedule this pod, or undefined if it does attempt to. */
+/**
+ * Returns the reason why the scheduler does not attempt to schedule this pod, or undefined if it does attempt
+ * to.
+ */
 export function whyUntried(pod: AnyPod, isOurs: boolean): string | undefined {
   if (isTerminating(pod)) return 'It is being deleted, so it will not be scheduled.';
   const gates = (pod.spec.schedulingGates ?? []).map(({ name }) => name);
@@ -19,8 +22,8 @@ export function whyUntried(pod: AnyPod, isOurs: boolean): string | undefined {
 }
 
 /**
- * Explains a scheduling attempt that failed for a reason other than the profile's filters. For example, the pod may be waiting for
- * preempted pods to terminate.
+ * Explains a scheduling attempt that failed for a reason other than the profile's filters. For example, the
+ * pod may be waiting for preempted pods to terminate.
  */
 export function obstacleOf(
   { preFilter, verdicts }: Diagnosis,

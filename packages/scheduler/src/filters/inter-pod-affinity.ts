@@ -4,7 +4,10 @@ import { type AffinityTerm, termMatches, TopologyCounts } from '../core/pod-affi
 import type { PodInfo } from '../core/pod-info.ts';
 import { relatedNodes } from '../core/related-nodes.ts';
 
-/** Enforces the pod's required pod affinity and anti-affinity, and the required anti-affinity of existing pods against this pod. */
+/**
+ * Enforces the pod's required pod affinity and anti-affinity, and the required anti-affinity of existing pods
+ * against this pod.
+ */
 export const interPodAffinity: FilterPlugin = {
   name: 'InterPodAffinity',
   wakesOn: [
@@ -40,8 +43,8 @@ export const interPodAffinity: FilterPlugin = {
 
     return (node, removed) => {
       const gone = removed === undefined ? none : new Matches(pod, objects).count(node, removed);
-      // If no existing pod matches the affinity terms but this pod matches them itself, allow it. Otherwise the first pod of such a group
-      // could never be scheduled.
+      // If no existing pod matches the affinity terms but this pod matches them itself, allow it. Otherwise
+      // the first pod of such a group could never be scheduled.
       const isFirst = matchesItself && all.near.total === gone.near.total;
       const lacksKey = affinity.some(({ topologyKey }) => node.labels[topologyKey] === undefined);
       const isAlone = affinity.some(

@@ -7,7 +7,10 @@ import {
 import { type FilterPlugin, unresolvable } from '../core/framework.ts';
 import type { AnyPod } from '../core/pod-info.ts';
 
-/** Checks spec.nodeSelector and required node affinity, including the affinity that the configuration adds to every pod. */
+/**
+ * Checks spec.nodeSelector and required node affinity, including the affinity that the configuration adds to
+ * every pod.
+ */
 export function nodeAffinityWith(added: DeepReadonly<NodeAffinity> = {}): FilterPlugin {
   const { requiredDuringSchedulingIgnoredDuringExecution: required } = added;
   const isAllowed = required === undefined ? undefined : nodeSelectorMatcher(required);
@@ -34,8 +37,8 @@ export function nodeAffinityWith(added: DeepReadonly<NodeAffinity> = {}): Filter
 export const nodeAffinity = nodeAffinityWith();
 
 /**
- * Returns the node names that the pod's required affinity selects with `metadata.name`. DaemonSet pods use this form. Returns undefined if
- * any term does not restrict the node name.
+ * Returns the node names that the pod's required affinity selects with `metadata.name`. DaemonSet pods use
+ * this form. Returns undefined if any term does not restrict the node name.
  */
 function namedNodes({ spec }: AnyPod): ReadonlySet<string> | undefined {
   const required = spec.affinity?.nodeAffinity?.requiredDuringSchedulingIgnoredDuringExecution;

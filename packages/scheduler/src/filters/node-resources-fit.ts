@@ -3,12 +3,16 @@ import type { DevicePlans, FilterPlugin } from '../core/framework.ts';
 import type { NodeInfo } from '../core/node-info.ts';
 import type { PodInfo } from '../core/pod-info.ts';
 
-/** Rejects nodes without enough free CPU, memory, ephemeral storage or extended resources, or without room for another pod. */
+/**
+ * Rejects nodes without enough free CPU, memory, ephemeral storage or extended resources, or without room for
+ * another pod.
+ */
 export const nodeResourcesFit = nodeResourcesFitWith();
 
 /**
- * Creates the NodeResourcesFit filter. It can skip extended resources, so that an extender can check them instead. `ignored` lists full
- * resource names, and `ignoredGroups` lists prefixes (the part before the slash).
+ * Creates the NodeResourcesFit filter. It can skip extended resources, so that an extender can check them
+ * instead. `ignored` lists full resource names, and `ignoredGroups` lists prefixes (the part before the
+ * slash).
  */
 export function nodeResourcesFitWith(
   ignored: readonly string[] = [],
@@ -25,7 +29,8 @@ export function nodeResourcesFitWith(
         Object.entries(before?.requests ?? {}).some(([name, amount]) => (after.requests[name] ?? 0) < amount),
     },
     isNodeLocal: true,
-    // Do not cache the result for a pod that requests extended resources, because it also depends on the DRA drivers.
+    // Do not cache the result for a pod that requests extended resources, because it also depends on the DRA
+    // drivers.
     dependsOn: ({ requests }) =>
       Object.keys(requests).some((name) => name.includes('/')) ? undefined : requests,
     filter(pod, { objects }) {
@@ -46,7 +51,10 @@ export function nodeResourcesFitWith(
   };
 }
 
-/** Returns the requests, minus any extended resources that DRA drivers provide on this node. The DynamicResources filter checks those. */
+/**
+ * Returns the requests, minus any extended resources that DRA drivers provide on this node. The
+ * DynamicResources filter checks those.
+ */
 function withoutDevices(
   requests: ResourceAmounts,
   node: NodeInfo,
@@ -59,7 +67,10 @@ function withoutDevices(
   return Object.fromEntries(Object.entries(requests).filter(([name]) => !isDevice(name)));
 }
 
-/** Reports whether the pod fits the node, apart from extended resources, which an extender or a DRA driver may be responsible for. */
+/**
+ * Reports whether the pod fits the node, apart from extended resources, which an extender or a DRA driver may
+ * be responsible for.
+ */
 export function hasRoom({ requests }: PodInfo, node: NodeInfo): boolean {
   return (
     !isFull(node) &&

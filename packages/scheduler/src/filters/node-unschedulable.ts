@@ -3,7 +3,10 @@ import { type FilterPlugin, unresolvable } from '../core/framework.ts';
 
 const TAINT = { key: 'node.kubernetes.io/unschedulable', effect: 'NoSchedule' };
 
-/** Rejects cordoned nodes (`kubectl cordon` sets spec.unschedulable), unless the pod tolerates the corresponding taint. */
+/**
+ * Rejects cordoned nodes (`kubectl cordon` sets spec.unschedulable), unless the pod tolerates the
+ * corresponding taint.
+ */
 // #region example-filter
 export const nodeUnschedulable: FilterPlugin = {
   name: 'NodeUnschedulable',

@@ -10,7 +10,10 @@ import {
 
 const REASON = "node(s) didn't match pod topology spread constraints";
 
-/** Enforces hard (DoNotSchedule) constraints: a domain's pod count may exceed the lowest count by at most maxSkew. */
+/**
+ * Enforces hard (DoNotSchedule) constraints: a domain's pod count may exceed the lowest count by at most
+ * maxSkew.
+ */
 export const podTopologySpreadWith = (defaults: readonly DefaultConstraint[] = []): FilterPlugin => ({
   name: 'PodTopologySpread',
   wakesOn: [

@@ -28,8 +28,8 @@ type AnyVolume = DeepReadonly<PersistentVolume>;
 type ChosenVolumes = ReadonlyMap<AnyClaim, AnyVolume | undefined>;
 
 /**
- * Requires bound volumes to be accessible from the node. A WaitForFirstConsumer claim needs either an accessible free volume or a
- * provisioner that can create one for the node.
+ * Requires bound volumes to be accessible from the node. A WaitForFirstConsumer claim needs either an
+ * accessible free volume or a provisioner that can create one for the node.
  */
 export const volumeBinding: FilterPlugin = {
   name: 'VolumeBinding',
@@ -98,7 +98,10 @@ function whyUnusable(pod: AnyPod, objects: ClusterObjects): string | undefined {
   return undefined;
 }
 
-/** Returns why one of the unbound claims cannot get a volume that is accessible from the node, or undefined if all can. */
+/**
+ * Returns why one of the unbound claims cannot get a volume that is accessible from the node, or undefined if
+ * all can.
+ */
 export function whyUnbindable(
   chosen: ChosenVolumes,
   node: AnyNode,
@@ -141,7 +144,9 @@ export function volumeChooser(
   };
 }
 
-/** Returns the volume that is reserved for the claim, or else all free volumes that suit it, smallest first. */
+/**
+ * Returns the volume that is reserved for the claim, or else all free volumes that suit it, smallest first.
+ */
 function suitableVolumes(claim: AnyClaim, volumes: readonly AnyVolume[]): AnyVolume[] {
   if (claim.metadata.annotations?.[SELECTED_NODE] !== undefined) return [];
   const suitable = volumes.filter((volume) => findVolume(claim, [volume]) !== undefined);
@@ -164,8 +169,8 @@ export function isAccessible(volume: AnyVolume, node: AnyNode): boolean {
 }
 
 /**
- * Reports whether the driver has enough capacity for the claim on this node. Capacity is only checked for drivers that opt in with
- * `storageCapacity`.
+ * Reports whether the driver has enough capacity for the claim on this node. Capacity is only checked for
+ * drivers that opt in with `storageCapacity`.
  */
 function hasCapacity(claim: AnyClaim, node: AnyNode, driver: string, objects: ClusterObjects): boolean {
   if (objects.csiDriver(driver)?.spec.storageCapacity !== true) return true;
@@ -183,8 +188,8 @@ function hasCapacity(claim: AnyClaim, node: AnyNode, driver: string, objects: Cl
 }
 
 /**
- * Reports whether the claim names no volume and its StorageClass uses WaitForFirstConsumer, which delays binding until a pod that uses the
- * claim is scheduled.
+ * Reports whether the claim names no volume and its StorageClass uses WaitForFirstConsumer, which delays
+ * binding until a pod that uses the claim is scheduled.
  */
 export function waitsForConsumer(claim: AnyClaim, objects: ClusterObjects): boolean {
   if (claim.spec?.volumeName) return false;

@@ -1,8 +1,8 @@
 import { SCORE_MAX, type ScorePlugin } from '../core/framework.ts';
 
 /**
- * Prefers nodes on which the pod would make resource usage more balanced, so that no resource is stranded. Scores range from 50 to 100. A
- * score of 75 means that the balance does not change.
+ * Prefers nodes on which the pod would make resource usage more balanced, so that no resource is stranded.
+ * Scores range from 50 to 100. A score of 75 means that the balance does not change.
  */
 export function balancedAllocationOf(resources: readonly string[]): ScorePlugin {
   return {
@@ -38,7 +38,8 @@ function balanceOf(shares: readonly number[]): number {
 
 function standardDeviation(values: readonly number[]): number {
   if (values.length < 2) return 0;
-  // The standard deviation of two values is half their difference. Computing it that way avoids rounding errors.
+  // The standard deviation of two values is half their difference. Computing it that way avoids rounding
+  // errors.
   if (values.length === 2) return Math.abs((values[0] ?? 0) - (values[1] ?? 0)) / 2;
   const mean = values.reduce((sum, value) => sum + value, 0) / values.length;
   return Math.sqrt(values.reduce((sum, value) => sum + (value - mean) ** 2, 0) / values.length);

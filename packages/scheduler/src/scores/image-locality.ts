@@ -4,8 +4,8 @@ const BYTES_MIN = 23 * 1024 * 1024;
 const BYTES_MAX_PER_CONTAINER = 1000 * 1024 * 1024;
 
 /**
- * Prefers nodes that already have the pod's images. Each image is weighted by its size and by the fraction of nodes that have it. The
- * fraction keeps the only node with an image from attracting all pods.
+ * Prefers nodes that already have the pod's images. Each image is weighted by its size and by the fraction of
+ * nodes that have it. The fraction keeps the only node with an image from attracting all pods.
  */
 export const imageLocality: ScorePlugin = {
   name: 'ImageLocality',

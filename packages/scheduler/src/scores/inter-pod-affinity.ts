@@ -6,15 +6,20 @@ import type { PodInfo } from '../core/pod-info.ts';
 import { relatedNodes } from '../core/related-nodes.ts';
 
 export interface InterPodAffinityArgs {
-  /** The weight added to a node's score when an existing pod has a required affinity term that matches the new pod. */
+  /**
+   * The weight added to a node's score when an existing pod has a required affinity term that matches the new
+   * pod.
+   */
   readonly hardPodAffinityWeight?: number;
-  /** If true, the preferred affinity terms of existing pods are ignored, and only those of the new pod count. */
+  /**
+   * If true, the preferred affinity terms of existing pods are ignored, and only those of the new pod count.
+   */
   readonly ignorePreferredTermsOfExistingPods?: boolean;
 }
 
 /**
- * Scores nodes by preferred pod affinity and anti-affinity. It counts the new pod's own terms, and also the terms of existing pods that
- * select the new pod.
+ * Scores nodes by preferred pod affinity and anti-affinity. It counts the new pod's own terms, and also the
+ * terms of existing pods that select the new pod.
  */
 export const interPodAffinityScoreWith = ({
   hardPodAffinityWeight = 1,

@@ -2,7 +2,10 @@ import { type DeepReadonly, type NodeAffinity, nodeSelectorTermMatcher } from '@
 import type { ScorePlugin } from '../core/framework.ts';
 import { scaleToMax } from '../core/normalize.ts';
 
-/** Sums the weights of the matching preferred node affinity terms: the pod's own, and those that the configuration adds. */
+/**
+ * Sums the weights of the matching preferred node affinity terms: the pod's own, and those that the
+ * configuration adds.
+ */
 export const nodeAffinityScoreWith = (added: DeepReadonly<NodeAffinity> = {}): ScorePlugin => ({
   name: 'NodeAffinity',
   dependsOn: ({ pod }) => [pod.spec.affinity?.nodeAffinity],

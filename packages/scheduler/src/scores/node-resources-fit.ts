@@ -39,7 +39,10 @@ export function mostAllocatedOf(resources?: readonly ResourceWeight[]): ScorePlu
   });
 }
 
-/** The scoring strategy RequestedToCapacityRatio: the score is a function of the utilization, linear between the given points. */
+/**
+ * The scoring strategy RequestedToCapacityRatio: the score is a function of the utilization, linear between
+ * the given points.
+ */
 export function requestedToCapacityRatio(
   shape: readonly UtilizationScore[],
   resources?: readonly ResourceWeight[],
@@ -65,7 +68,8 @@ function scoreAt(shape: readonly UtilizationScore[], used: number): number {
 }
 
 /**
- * Creates a NodeResourcesFit score plugin that takes the weighted mean of the per-resource scores, using integer arithmetic like upstream.
+ * Creates a NodeResourcesFit score plugin that takes the weighted mean of the per-resource scores, using
+ * integer arithmetic like upstream.
  */
 function strategyPlugin(
   resources: readonly ResourceWeight[] = CPU_AND_MEMORY,

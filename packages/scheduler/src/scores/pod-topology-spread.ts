@@ -5,15 +5,18 @@ import type { AnyPod } from '../core/pod-info.ts';
 import { type DefaultConstraint, type SpreadConstraint, spreadConstraints } from '../core/topology-spread.ts';
 
 const HOSTNAME = 'kubernetes.io/hostname';
-/** Upstream's default constraints, for pods that have none of their own and belong to a Service or a controller. */
+/**
+ * Upstream's default constraints, for pods that have none of their own and belong to a Service or a
+ * controller.
+ */
 const SYSTEM_DEFAULTS: readonly DefaultConstraint[] = [
   { topologyKey: HOSTNAME, maxSkew: 3, whenUnsatisfiable: 'ScheduleAnyway' },
   { topologyKey: 'topology.kubernetes.io/zone', maxSkew: 5, whenUnsatisfiable: 'ScheduleAnyway' },
 ];
 
 /**
- * Scores soft constraints (ScheduleAnyway) by preferring domains with fewer matching pods. `given` holds the default constraints from the
- * scheduler configuration.
+ * Scores soft constraints (ScheduleAnyway) by preferring domains with fewer matching pods. `given` holds the
+ * default constraints from the scheduler configuration.
  */
 export const podTopologySpreadScoreWith = (given?: readonly DefaultConstraint[]): ScorePlugin => ({
   name: 'PodTopologySpread',
@@ -31,8 +34,8 @@ interface SpreadInput {
   readonly cluster: ClusterView;
   readonly nodes: readonly NodeInfo[];
   /**
-   * Whether to skip nodes that are missing one of the constraints' topology labels. It is false for upstream's default constraints, which
-   * must also work on nodes without zones.
+   * Whether to skip nodes that are missing one of the constraints' topology labels. It is false for
+   * upstream's default constraints, which must also work on nodes without zones.
    */
   readonly needsAllKeys: boolean;
 }
@@ -46,7 +49,8 @@ function scorerOf(pod: AnyPod, constraints: readonly SpreadConstraint[], input: 
   const rules = constraints.map((constraint) => {
     const { topologyKey, maxSkew } = constraint;
     const counts = countByDomain(cluster.nodes, { pod, constraint, neededKeys });
-    // The more domains there are, the fewer pods each one has. The weight grows with the number of domains to compensate for that.
+    // The more domains there are, the fewer pods each one has. The weight grows with the number of domains to
+    // compensate for that.
     const domainCount = topologyKey === HOSTNAME ? candidates.length : countDomains(candidates, topologyKey);
     return { topologyKey, maxSkew, counts, weight: Math.log(domainCount + 2) };
   });

@@ -14,7 +14,10 @@ import { taintTolerationScore } from './taint-toleration.ts';
 
 type Placed = readonly [Node, ...PodInfo[]];
 
-/** Runs a score plugin and returns the final scores in node order, or undefined if the plugin has no preference. */
+/**
+ * Runs a score plugin and returns the final scores in node order, or undefined if the plugin has no
+ * preference.
+ */
 function run(
   plugin: ScorePlugin,
   incoming: PodInfo,

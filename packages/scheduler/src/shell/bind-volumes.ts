@@ -20,8 +20,9 @@ const CLAIM_POLL_MS = 500;
 const CLAIM_TIMEOUT_MS = 10 * 60_000;
 
 /**
- * For each claim that waits for its first consumer, reserves a free volume or asks the provisioner for one, and waits until the claims are
- * bound. Each write has the cached resourceVersion as a precondition; after a conflict, the pod is rescheduled.
+ * For each claim that waits for its first consumer, reserves a free volume or asks the provisioner for one,
+ * and waits until the claims are bound. Each write has the cached resourceVersion as a precondition; after a
+ * conflict, the pod is rescheduled.
  */
 export function volumePreBind(
   { client, clock }: Pick<ControllerDeps, 'client' | 'clock'>,
@@ -76,7 +77,10 @@ export function volumePreBind(
     await assumed.assume(claim, { ...claim, metadata: { ...claim.metadata, annotations } }, write);
   }
 
-  /** Throws if the claim will not be bound as planned. A provisioner removes the selected node to ask for another one. */
+  /**
+   * Throws if the claim will not be bound as planned. A provisioner removes the selected node to ask for
+   * another one.
+   */
   function isBound({ metadata }: AnyClaim, volume: AnyVolume | undefined, nodeName: string): boolean {
     const { name, namespace = '', uid } = metadata;
     const claim = objects.volumeClaim(namespace, name);

@@ -10,8 +10,8 @@ const LOOKUP_RETRY_MS = 1000;
 const isServerError = (error: unknown) => isStatus(error) && error.code >= 500;
 
 /**
- * Upstream's DefaultBinder: POST pods/<name>/binding. The request includes the pod's UID, so it fails if the pod was recreated with the
- * same name.
+ * Upstream's DefaultBinder: POST pods/<name>/binding. The request includes the pod's UID, so it fails if the
+ * pod was recreated with the same name.
  */
 export function defaultBinder(client: KubeClient, clock: Clock): BindPlugin {
   return {
@@ -24,8 +24,8 @@ export function defaultBinder(client: KubeClient, clock: Clock): BindPlugin {
         await client.createSubresource(Pod, { name, namespace }, 'binding', binding);
       } catch (error) {
         if (!(error instanceof TransportError ? error.maybeSent : isServerError(error))) throw error;
-        // The binding may have succeeded despite the error, so keep the pod's resources reserved until the API server says whether the pod
-        // is bound.
+        // The binding may have succeeded despite the error, so keep the pod's resources reserved until the
+        // API server says whether the pod is bound.
         if (!(await isBoundTo(client, clock, pod, nodeName))) throw error;
       }
     },
@@ -41,7 +41,8 @@ async function isBoundTo(client: KubeClient, clock: Clock, pod: AnyPod, nodeName
     } catch (error) {
       if (isStatus(error, 'NotFound')) return false;
       if (isServerError(error)) await clock.sleep(LOOKUP_RETRY_MS);
-      // After a transport error, try again without a delay. The client only throws that error after it has retried on every server.
+      // After a transport error, try again without a delay. The client only throws that error after it has
+      // retried on every server.
       else if (!(error instanceof TransportError)) throw error;
     }
   }

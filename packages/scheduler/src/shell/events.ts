@@ -1,4 +1,7 @@
-/** The equivalent of upstream's event handlers: forwards watch events to the cache and the queue, and wakes waiting pods. */
+/**
+ * The equivalent of upstream's event handlers: forwards watch events to the cache and the queue, and wakes
+ * waiting pods.
+ */
 import {
   type DeepReadonly,
   isPodTerminal,
@@ -88,7 +91,10 @@ export function watchCluster(informers: InformerFactory, sinks: EventSinks): Inf
     sinks.wake();
   }
 
-  /** A change to a node may also make it useless to the pods that are nominated to it, which then have to look for another node. */
+  /**
+   * A change to a node may also make it useless to the pods that are nominated to it, which then have to look
+   * for another node.
+   */
   function wakeNominated(nodeName: string): void {
     for (const { key } of nominator.all().get(nodeName) ?? []) queue.wake(key, sinks.nowMs());
   }
@@ -101,7 +107,10 @@ export function watchCluster(informers: InformerFactory, sinks: EventSinks): Inf
       leftNomination(old, pod.spec.nodeName || pod.status?.nominatedNodeName);
   }
 
-  /** A nomination reserves capacity like an assigned pod, so clearing it may help other pods. `nodeName` is the pod's new node. */
+  /**
+   * A nomination reserves capacity like an assigned pod, so clearing it may help other pods. `nodeName` is
+   * the pod's new node.
+   */
   function leftNomination({ status }: AnyPod, nodeName?: string): void {
     const nominated = status?.nominatedNodeName;
     if (nominated && nominated !== nodeName) happenedOn(nominated, ['AssignedPodDelete']);
@@ -168,8 +177,8 @@ function isSameToOthers(before: PodInfo, after: PodInfo): boolean {
 }
 
 /**
- * Whether the fields that affect the scheduling of this pod are unchanged. The scheduler writes most of the status itself, so status
- * changes must not wake the pod.
+ * Whether the fields that affect the scheduling of this pod are unchanged. The scheduler writes most of the
+ * status itself, so status changes must not wake the pod.
  */
 function isSameForScheduling(old: AnyPod, pod: AnyPod): boolean {
   return (

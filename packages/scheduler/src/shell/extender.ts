@@ -1,6 +1,6 @@
 /**
- * Scheduler extenders are HTTP services that help to choose a node. They use upstream's `extender/v1` protocol, whose JSON keys are
- * capitalized like Go field names.
+ * Scheduler extenders are HTTP services that help to choose a node. They use upstream's `extender/v1`
+ * protocol, whose JSON keys are capitalized like Go field names.
  */
 import { errorMessage, type Logger, parseDuration } from '@kubelab/component-base';
 import type { ExtenderConfig } from '../configuration.ts';
@@ -41,7 +41,10 @@ export class Extender {
     );
   }
 
-  /** Returns the binder for a pod: this extender if it binds, and `next` if it does not, or fails and is `ignorable`. */
+  /**
+   * Returns the binder for a pod: this extender if it binds, and `next` if it does not, or fails and is
+   * `ignorable`.
+   */
   before(next: BindPlugin): BindPlugin {
     const { bindVerb } = this.#config;
     if (!bindVerb) return next;
@@ -93,7 +96,9 @@ export class Extender {
     }
   }
 
-  /** Calls the extender. Returns undefined if it fails or reports an error, and the extender is `ignorable`. */
+  /**
+   * Calls the extender. Returns undefined if it fails or reports an error, and the extender is `ignorable`.
+   */
   async #ask(verb: string, body: unknown): Promise<unknown> {
     try {
       const answer = await this.#send(verb, body);

@@ -6,8 +6,8 @@ import type { AnyPod } from '../core/pod-info.ts';
 import { patchPodStatus } from './pod-status.ts';
 
 /**
- * Adds a `DisruptionTarget` condition to each victim, deletes it, and emits a `Preempted` event. The preemptor is retried once the victims
- * are deleted.
+ * Adds a `DisruptionTarget` condition to each victim, deletes it, and emits a `Preempted` event. The
+ * preemptor is retried once the victims are deleted.
  */
 export async function evictVictims(
   pod: AnyPod,

@@ -11,8 +11,8 @@ export interface Failure {
 }
 
 /**
- * Reports why a pod could not be scheduled, in an event and in the `PodScheduled` condition. An unchanged condition is not written again,
- * so that the scheduler's own write does not requeue any pod.
+ * Reports why a pod could not be scheduled, in an event and in the `PodScheduled` condition. An unchanged
+ * condition is not written again, so that the scheduler's own write does not requeue any pod.
  */
 export function reportFailure(
   pod: AnyPod,

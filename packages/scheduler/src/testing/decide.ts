@@ -18,7 +18,9 @@ export const current = {
   buildProfile,
 };
 
-/** Returns everything that a version of the scheduler decides and explains for one pod in a random cluster. */
+/**
+ * Returns everything that a version of the scheduler decides and explains for one pod in a random cluster.
+ */
 export function decide(seed: number, code = current) {
   const { nodes, pods, claims, volumes, storageClass, budget, nodeName, randomPod } = randomCluster(seed);
   const cache = new code.SchedulerCache();

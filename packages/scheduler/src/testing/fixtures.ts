@@ -121,8 +121,8 @@ const NO_OBJECTS: ClusterObjects = {
 export type Placed = readonly [Node, ...PodInfo[]];
 
 /**
- * Runs a filter plugin, and returns the rejection reasons by node name. Feasible nodes are omitted, and the key `*` means that the pod was
- * rejected for all nodes.
+ * Runs a filter plugin, and returns the rejection reasons by node name. Feasible nodes are omitted, and the
+ * key `*` means that the pod was rejected for all nodes.
  */
 export function run(
   plugin: FilterPlugin,

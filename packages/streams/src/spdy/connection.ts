@@ -23,8 +23,8 @@ const WINDOW_BYTES = 64 * 1024;
 /** A window update is only sent once at least this many bytes have been consumed. */
 const UPDATE_BYTES_MIN = WINDOW_BYTES / 2;
 /**
- * The maximum amount of unread data per stream. If a stream exceeds it, the whole connection is paused, because Go's clients ignore
- * flow-control windows.
+ * The maximum amount of unread data per stream. If a stream exceeds it, the whole connection is paused,
+ * because Go's clients ignore flow-control windows.
  */
 const UNREAD_BYTES_MAX = 1024 * 1024;
 const STREAMS_MAX = 1000;
@@ -42,9 +42,10 @@ export interface SpdyOptions {
 /**
  * One end of an SPDY/3.1 connection over any byte stream.
  * Invariants
- *   SPDY-1  everything written to a stream is sent in order, and the stream ends only after all of it has been sent
- *   SPDY-2  a slow reader slows the writer down: through flow-control windows if the other end respects them, or else by pausing
- *           the connection
+ *   SPDY-1  everything written to a stream is sent in order, and the stream ends only after all of it has
+ *           been sent
+ *   SPDY-2  a slow reader slows the writer down: through flow-control windows if the other end respects them,
+ *           or else by pausing the connection
  */
 export class SpdyConnection {
   readonly #transport: Duplex;
@@ -84,8 +85,8 @@ export class SpdyConnection {
   }
 
   /**
-   * Closes the connection. A server gives the client some time to close first, because Go's clients lose unread data if the server closes
-   * first.
+   * Closes the connection. A server gives the client some time to close first, because Go's clients lose
+   * unread data if the server closes first.
    */
   async close(): Promise<void> {
     if (this.#isOver) return;
@@ -114,7 +115,8 @@ export class SpdyConnection {
         await this.#take(chunk as Buffer);
       }
     } catch {
-      // A broken connection and invalid SPDY data are handled alike: destroy the transport, which ends all streams.
+      // A broken connection and invalid SPDY data are handled alike: destroy the transport, which ends all
+      // streams.
       this.#transport.destroy();
     }
     this.#isOver = true;
@@ -212,7 +214,8 @@ export class SpdyConnection {
     const stream = this.#streams.get(streamId);
     this.#consumed += payload.length;
     if (this.#consumed >= UPDATE_BYTES_MIN) {
-      // Always replenish the session's flow-control window. This is safe because each stream has its own window and a limited buffer.
+      // Always replenish the session's flow-control window. This is safe because each stream has its own
+      // window and a limited buffer.
       this.#post(windowUpdateFrame(0, this.#consumed));
       this.#consumed = 0;
     }
@@ -223,8 +226,8 @@ export class SpdyConnection {
   }
 
   /**
-   * Sends the whole payload in order (SPDY-1). Waits while a flow control window is exhausted, unless the peer ignores these windows
-   * (SPDY-2).
+   * Sends the whole payload in order (SPDY-1). Waits while a flow control window is exhausted, unless the
+   * peer ignores these windows (SPDY-2).
    */
   async #sendData(stream: SpdyStream, payload: Buffer): Promise<void> {
     let rest = payload;
@@ -266,11 +269,16 @@ interface Wire {
   consumed(bytes: number): void;
 }
 
-/** A stream of the connection. Each side ends separately. Destroying the stream before both have ended resets it. */
+/**
+ * A stream of the connection. Each side ends separately. Destroying the stream before both have ended resets
+ * it.
+ */
 export class SpdyStream extends Duplex {
   readonly id: number;
   readonly headers: Headers;
-  /** The number of bytes that may still be sent. This limit only applies if the peer implements flow control. */
+  /**
+   * The number of bytes that may still be sent. This limit only applies if the peer implements flow control.
+   */
   sendWindow: number;
   readonly #wire: Wire;
   #received = 0;
@@ -315,8 +323,8 @@ export class SpdyStream extends Duplex {
   }
 
   /**
-   * Handles a stream reset from the peer. Go servers end all their streams with a CANCEL reset, so buffered data stays readable after that
-   * kind of reset.
+   * Handles a stream reset from the peer. Go servers end all their streams with a CANCEL reset, so buffered
+   * data stays readable after that kind of reset.
    */
   reset(status: number): void {
     this.#isReset = true;

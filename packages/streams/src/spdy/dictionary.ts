@@ -1,6 +1,7 @@
 /**
- * The dictionary for SPDY/3 header compression (draft-mbelshe-httpbis-spdy-00, 2.6.10.1). Its first part lists common header names and
- * values, each with a length prefix. Its second part is plain text without such prefixes.
+ * The dictionary for SPDY/3 header compression (draft-mbelshe-httpbis-spdy-00, 2.6.10.1). Its first part
+ * lists common header names and values, each with a length prefix. Its second part is plain text without such
+ * prefixes.
  */
 const WORDS =
   'options head post put delete trace accept accept-charset accept-encoding accept-language accept-ranges age allow ' +

@@ -1,6 +1,7 @@
 /**
- * Encodes and decodes SPDY/3.1 frames (draft-mbelshe-httpbis-spdy-00, plus the session-level flow control of version 3.1). Only the parts
- * that Kubernetes uses are supported. This module does not compress or decompress header blocks.
+ * Encodes and decodes SPDY/3.1 frames (draft-mbelshe-httpbis-spdy-00, plus the session-level flow control of
+ * version 3.1). Only the parts that Kubernetes uses are supported. This module does not compress or
+ * decompress header blocks.
  */
 export type Frame =
   | { readonly type: 'data'; readonly streamId: number; readonly payload: Buffer; readonly isLast: boolean }
@@ -42,7 +43,10 @@ const ID_MASK = 0x7fffffff;
 const CONTROL_BYTES_MAX = 64 * 1024;
 export const PAYLOAD_BYTES_MAX = 32 * 1024;
 
-/** Splits a byte stream into frames. Data frames may be passed on in pieces as they arrive; control frames are always complete. */
+/**
+ * Splits a byte stream into frames. Data frames may be passed on in pieces as they arrive; control frames are
+ * always complete.
+ */
 export class FrameReader {
   #pending: Buffer = Buffer.alloc(0);
   #data: { readonly streamId: number; readonly isLast: boolean; left: number } | undefined;
@@ -65,7 +69,10 @@ export class FrameReader {
     return { type: 'data', streamId: data.streamId, payload, isLast: data.isLast && data.left === 0 };
   }
 
-  /** Parses the next frame. Returns `'more'` if more bytes are needed, and undefined if there is nothing to pass on. */
+  /**
+   * Parses the next frame. Returns `'more'` if more bytes are needed, and undefined if there is nothing to
+   * pass on.
+   */
   #next(): Frame | 'more' | undefined {
     if (this.#pending.length < HEAD_BYTES) return 'more';
     const first = this.#pending.readUInt32BE(0);

@@ -8,12 +8,16 @@ export type Headers = Readonly<Record<string, string>>;
 const BLOCK_BYTES_MAX = 64 * 1024;
 /** The two-byte zlib header for deflate with the default window size and no preset dictionary. */
 const ZLIB_HEAD = Buffer.from([0x78, 0x01]);
-/** An empty uncompressed deflate block, as written by zlib's sync flush. It makes a decompressor emit all of its pending output. */
+/**
+ * An empty uncompressed deflate block, as written by zlib's sync flush. It makes a decompressor emit all of
+ * its pending output.
+ */
 const FLUSH = Buffer.from([0, 0, 0, 0xff, 0xff]);
 
 /**
- * Encodes SPDY header blocks. All header blocks that a connection sends in one direction form a single zlib stream. The encoder writes only
- * zlib's stored (uncompressed) blocks, because compression would save little on these short headers.
+ * Encodes SPDY header blocks. All header blocks that a connection sends in one direction form a single zlib
+ * stream. The encoder writes only zlib's stored (uncompressed) blocks, because compression would save little
+ * on these short headers.
  */
 export class HeaderEncoder {
   #isFirst = true;
@@ -44,8 +48,8 @@ export class HeaderDecoder {
   }
 
   /**
-   * Decodes a header block. Names are lowercase, as SPDY requires. If a header has several values, the first is used. Throws SpdyError for
-   * an invalid block.
+   * Decodes a header block. Names are lowercase, as SPDY requires. If a header has several values, the first
+   * is used. Throws SpdyError for an invalid block.
    */
   async decode(block: Buffer): Promise<Headers> {
     const chunks: Buffer[] = [];

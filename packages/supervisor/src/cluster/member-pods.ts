@@ -30,7 +30,10 @@ export interface MemberPodsOptions {
   readonly log: Logger;
   /** The folder with `ca.crt`, `members.crt` and `members.key`. */
   readonly pki: string;
-  /** Returns the members to show as pods, or undefined if there is nothing to show. It is called once a second, so it must be cheap. */
+  /**
+   * Returns the members to show as pods, or undefined if there is nothing to show. It is called once a
+   * second, so it must be cheap.
+   */
   read(): Promise<ShownLab | undefined>;
 }
 
@@ -40,8 +43,8 @@ interface PodList {
 }
 
 /**
- * Maintains the pods that represent the lab's members. It writes a pod when the member changes, or when a watch shows that another client
- * has changed the pod. When idle, it keeps one connection open.
+ * Maintains the pods that represent the lab's members. It writes a pod when the member changes, or when a
+ * watch shows that another client has changed the pod. When idle, it keeps one connection open.
  */
 export class MemberPods {
   readonly #options: MemberPodsOptions;
@@ -110,8 +113,8 @@ export class MemberPods {
       const before = pod?.status?.containerStatuses === undefined ? this.#statuses.get(name) : pod.status;
       if (pod !== undefined && !isSamePod(pod, wanted.pod)) {
         await this.#delete(name);
-        // Wait until the next pass to recreate a pod that a user deleted. `kubectl delete` hangs if the pod reappears before kubectl has
-        // started watching it.
+        // Wait until the next pass to recreate a pod that a user deleted. `kubectl delete` hangs if the pod
+        // reappears before kubectl has started watching it.
         if (pod.metadata.deletionTimestamp !== undefined) {
           this.#isStale = true;
           continue;
@@ -133,7 +136,10 @@ export class MemberPods {
     return this.#ask('DELETE', `${PODS}/${name}?gracePeriodSeconds=0`);
   }
 
-  /** Watches the pods. When an event arrives or the watch ends, the pods are marked as stale so that they are reconciled again. */
+  /**
+   * Watches the pods. When an event arrives or the watch ends, the pods are marked as stale so that they are
+   * reconciled again.
+   */
   #follow(resourceVersion: string): void {
     if (this.#watch !== undefined || this.#isStopped) return;
     const path = `${PODS}?${OURS}&watch=true&resourceVersion=${resourceVersion}`;

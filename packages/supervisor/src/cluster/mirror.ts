@@ -5,7 +5,9 @@ import { keyOf, type Meta } from '@kubelab/inspect/objects';
 import type { Connection } from './follow-list.ts';
 
 const RETRY_MS = 200;
-/** A watch is reopened after this long without an event, because a watch on a frozen API server never ends. */
+/**
+ * A watch is reopened after this long without an event, because a watch on a frozen API server never ends.
+ */
 const SILENCE_MS = 3000;
 
 /** A copy of a collection, which is listed once and then watched until `signal` is aborted. */

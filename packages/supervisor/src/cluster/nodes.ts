@@ -13,8 +13,9 @@ import { type Connection, followList } from './follow-list.ts';
 const PATCHES_AT_ONCE = 16;
 
 /**
- * Applies the lab's labels and taints to each Node when it registers, including when it registers again after deletion. Also removes the
- * taint that `kubelab stop` adds, once the node is back. Returns a function that stops the watch.
+ * Applies the lab's labels and taints to each Node when it registers, including when it registers again after
+ * deletion. Also removes the taint that `kubelab stop` adds, once the node is back. Returns a function that
+ * stops the watch.
  */
 export function keepMarks(
   connection: Connection,
@@ -46,7 +47,10 @@ export function keepMarks(
   });
 }
 
-/** Watches the ConfigMap in which nodes on other machines publish their VXLAN endpoints, and calls `apply` whenever it changes. */
+/**
+ * Watches the ConfigMap in which nodes on other machines publish their VXLAN endpoints, and calls `apply`
+ * whenever it changes.
+ */
 export function keepLinks(
   connection: Connection,
   apply: (links: readonly NodeLink[]) => Promise<void>,

@@ -50,8 +50,9 @@ const CONTROL_PATHS = /^\/(v1\/(lab|members|saves|back)|containerLogs|stats)\b/;
 /**
  * The `kubelab images` process, which is both the image server and the supervisor of a container lab.
  *
- * In such a lab, restarting the members is left to the container engine. The remaining supervisor tasks need the engine's socket, and they
- * run here because only the image server has access to it. The control service shares the image server's port.
+ * In such a lab, restarting the members is left to the container engine. The remaining supervisor tasks need
+ * the engine's socket, and they run here because only the image server has access to it. The control service
+ * shares the image server's port.
  */
 export const containerSupervisor: ComponentOptions<typeof flags> = {
   ...images,
@@ -96,7 +97,10 @@ export interface ShowOptions extends Pick<Context, 'clock' | 'log'> {
   readonly onFault?: (member: string, what: string, happenedMs: number) => void;
 }
 
-/** Shows the lab's components as pods, and applies the nodes' labels and taints. Returns a function that stops this. */
+/**
+ * Shows the lab's components as pods, and applies the nodes' labels and taints. Returns a function that stops
+ * this.
+ */
 export function showMembers(
   lab: ContainerLab,
   { server, pki, routes, hosts, clock, log, onFault }: ShowOptions,
@@ -135,7 +139,10 @@ export function showMembers(
   };
 }
 
-/** Keeps a file in the images folder while any Service has a node port. The host starts the publisher when it appears. */
+/**
+ * Keeps a file in the images folder while any Service has a node port. The host starts the publisher when it
+ * appears.
+ */
 function keepMarker(connection: Connection, folder: string): () => void {
   const file = join(folder, NODE_PORTS_MARKER);
   return followServices(connection, async (services) => {

@@ -14,7 +14,10 @@ export interface MemberUsage {
 /** A member and the pid of its main process. */
 export type MeasuredMember = ShownMember & { readonly pid: number };
 
-/** The minimum window for measuring CPU usage. A shorter one would be misleading for a process that works in bursts. */
+/**
+ * The minimum window for measuring CPU usage. A shorter one would be misleading for a process that works in
+ * bursts.
+ */
 const WINDOW_MS = 5000;
 const FIRST_MS = 1000;
 
@@ -23,7 +26,10 @@ interface Sample {
   readonly cpuSeconds: number;
 }
 
-/** Measures the resource usage of members that run as local processes, by comparing samples from successive requests. */
+/**
+ * Measures the resource usage of members that run as local processes, by comparing samples from successive
+ * requests.
+ */
 export class MemberMeter {
   readonly #clock: Clock;
   /** The two most recent samples of each process, the older one first. */
@@ -46,8 +52,8 @@ export class MemberMeter {
   }
 
   /**
-   * Returns the process's CPU and memory usage. CPU is averaged since an earlier sample, preferably one at least `WINDOW_MS` old. The first
-   * call has no earlier sample, so it takes two samples a short time apart.
+   * Returns the process's CPU and memory usage. CPU is averaged since an earlier sample, preferably one at
+   * least `WINDOW_MS` old. The first call has no earlier sample, so it takes two samples a short time apart.
    */
   async #usageOf(pid: number): Promise<Omit<Usage, 'members'> | undefined> {
     const known = this.#samples.get(pid);
@@ -73,14 +79,17 @@ export class MemberMeter {
   }
 }
 
-/** Recognizes the process that runs a node's kube-proxy and DNS by its flags, because the path of its main file varies. */
+/**
+ * Recognizes the process that runs a node's kube-proxy and DNS by its flags, because the path of its main
+ * file varies.
+ */
 function isHelpers({ words }: ProcessEntry): boolean {
   return words.some((word) => word.startsWith('--kube-proxy-arg='));
 }
 
 /**
- * Converts the CPU and memory usage of the lab's components to usage per pod. If several pods share a process or container, its usage is
- * split equally among them, so that the total is correct.
+ * Converts the CPU and memory usage of the lab's components to usage per pod. If several pods share a process
+ * or container, its usage is split equally among them, so that the total is correct.
  */
 export function usageOfPods(found: readonly Usage[]): MemberUsage[] {
   return found.flatMap(({ members, cpuNanoCores, memoryBytes }) => {

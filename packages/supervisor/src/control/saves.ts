@@ -4,8 +4,8 @@ import { goBack, requireSaveName, saveLab, type Site } from '@kubelab/lab/saves'
 type Reply = [code: number, body: object];
 
 /**
- * Saves the lab under `name`. With the option `new`, fails with `AlreadyExists` if the name is taken; the dashboard then asks the user and
- * retries without `new`.
+ * Saves the lab under `name`. With the option `new`, fails with `AlreadyExists` if the name is taken; the
+ * dashboard then asks the user and retries without `new`.
  */
 export async function saves(site: Site, name: string, option: string): Promise<Reply> {
   requireSaveName(name);
@@ -17,8 +17,8 @@ export async function saves(site: Site, name: string, option: string): Promise<R
 class NoUndo extends Error {}
 
 /**
- * Rolls the lab back to an etcd revision. Fails with `NoUndo` if the current state cannot be saved first; the dashboard then asks the user
- * and retries with `no-undo`.
+ * Rolls the lab back to an etcd revision. Fails with `NoUndo` if the current state cannot be saved first; the
+ * dashboard then asks the user and retries with `no-undo`.
  */
 export async function back(site: Site, revision: string, option: string): Promise<Reply> {
   if (!/^[1-9]\d{0,14}$/.test(revision)) throw new Error('expected an etcd revision');

@@ -35,13 +35,18 @@ export interface ControlledLab {
 
 export interface LabControl {
   read(): Promise<ControlledLab>;
-  /** Performs an operation on a member. Throws an error with a user-readable message if the operation is not possible. */
+  /**
+   * Performs an operation on a member. Throws an error with a user-readable message if the operation is not
+   * possible.
+   */
   operate(member: string, operation: Operation): Promise<void>;
-  /** Returns the newest entries of an etcd member's Raft log, plus the entries of all revisions after `since`. */
+  /**
+   * Returns the newest entries of an etcd member's Raft log, plus the entries of all revisions after `since`.
+   */
   log?(member: string, since: number): Promise<unknown>;
   /**
-   * Returns the log of the lab component that a pod represents. For a component that runs inside a node, such as kube-proxy, this is its
-   * part of the node's log.
+   * Returns the log of the lab component that a pod represents. For a component that runs inside a node, such
+   * as kube-proxy, this is its part of the node's log.
    */
   podLog?(podName: string): Promise<PodLog | undefined>;
   site?(): Promise<Site>;
@@ -55,16 +60,17 @@ export interface PodLog {
 }
 
 /**
- * The user name in the client certificate that API servers present to kubelets. They also use it to request members' logs and usage from
- * this service.
+ * The user name in the client certificate that API servers present to kubelets. They also use it to request
+ * members' logs and usage from this service.
  */
 const API_SERVER_USER = 'kube-apiserver-kubelet-client';
 
 /**
- * Serves `GET /v1/lab`, `POST /v1/members/<name>/<operation>`, `POST /v1/saves/<name>[/new]` and `POST /v1/back/<revision>[/no-undo]`.
+ * Serves `GET /v1/lab`, `POST /v1/members/<name>/<operation>`, `POST /v1/saves/<name>[/new]` and
+ * `POST /v1/back/<revision>[/no-undo]`.
  *
- * CTRL-1: only the dashboard is authorized to call these endpoints, and it can act only on this lab's components. API servers have
- * read-only access to the components' logs and resource usage.
+ * CTRL-1: only the dashboard is authorized to call these endpoints, and it can act only on this lab's
+ * components. API servers have read-only access to the components' logs and resource usage.
  */
 export async function serveControl(
   control: LabControl,

@@ -24,8 +24,8 @@ interface StatusJson {
 }
 
 /**
- * Reads the status of the etcd members from their JSON gateway, because a gRPC client would use too much memory in the supervisor.
- * Connections are reused, and closed when idle.
+ * Reads the status of the etcd members from their JSON gateway, because a gRPC client would use too much
+ * memory in the supervisor. Connections are reused, and closed when idle.
  */
 export class StoreReader {
   readonly #open: () => Promise<StoreAccess>;
@@ -35,7 +35,9 @@ export class StoreReader {
     this.#open = open;
   }
 
-  /** Returns each member's status by name, omitting members that do not respond. By default, all are asked. */
+  /**
+   * Returns each member's status by name, omitting members that do not respond. By default, all are asked.
+   */
   async read(only?: readonly string[]): Promise<ReadonlyMap<string, StoreStatus>> {
     const names = [...(await this.#connect()).urls.keys()].filter((name) => only?.includes(name) ?? true);
     const answers = await Promise.allSettled(
@@ -49,8 +51,8 @@ export class StoreReader {
   }
 
   /**
-   * Reads an etcd member's Raft state and its latest log entries. If `since` is not 0, also finds the log entry that created each revision
-   * after `since`.
+   * Reads an etcd member's Raft state and its latest log entries. If `since` is not 0, also finds the log
+   * entry that created each revision after `since`.
    */
   log(name: string, since: number): Promise<unknown> {
     return this.#ask(name, `/debug/raft?since=${since}`, undefined, since > 0 ? SEARCH_MS : ANSWER_MS);

@@ -20,14 +20,15 @@ import { MemberMeter } from './member-usage.ts';
 import { storeOfFolder } from './store-status.ts';
 
 /**
- * How often to check which upstream components are leaders. The check reads a long metrics page, so it runs less often than the dashboard
- * polls.
+ * How often to check which upstream components are leaders. The check reads a long metrics page, so it runs
+ * less often than the dashboard polls.
  */
 const LEADERS_MS = 2000;
 const LEADERS_WAIT_MS = 700;
 
 /**
- * Returns a `RunningLab` for a lab whose members run as local processes. The plan is reread on each call, because commands can change it.
+ * Returns a `RunningLab` for a lab whose members run as local processes. The plan is reread on each call,
+ * because commands can change it.
  */
 export function supervisedLab(folder: LabFolder, clock: Clock): RunningLab {
   const meter = new MemberMeter(clock);
@@ -76,8 +77,8 @@ export function supervisedLab(folder: LabFolder, clock: Clock): RunningLab {
       const { members, hasPodNetwork } = describeLab(lab.plan);
       return meter.measure(
         members.flatMap((member) => {
-          // Static pods are skipped because their kubelet measures them. A node's figures cover only its kube-proxy and DNS server, so a
-          // node is measured only if the lab has a pod network.
+          // Static pods are skipped because their kubelet measures them. A node's figures cover only its
+          // kube-proxy and DNS server, so a node is measured only if the lab has a pod network.
           const isMeasured = member.runsAs === 'process' && (member.kind !== 'node' || hasPodNetwork);
           const pid = states.get(member.name)?.pid;
           return isMeasured && pid !== undefined ? [{ ...member, pid }] : [];

@@ -86,7 +86,10 @@ export function balancerAddresses({ spec, status }: WatchedService): string[] {
   return ingress.flatMap(({ ip }) => ip ?? []).filter(isRemote);
 }
 
-/** Returns the nodes' addresses in the Service's first IP family. Those of `preferred` nodes come first, then Ready ones. */
+/**
+ * Returns the nodes' addresses in the Service's first IP family. Those of `preferred` nodes come first, then
+ * Ready ones.
+ */
 export function nodeAddresses(
   nodes: readonly AddressedNode[],
   { spec }: WatchedService,

@@ -14,8 +14,9 @@ const COMPONENT = /"component":"([\w-]+)"/;
 const TIME = /"ts":"([^"]+)"/;
 
 /**
- * Filters a log that has one JSON object per line. All processes of a node write to one log, and `component` selects the lines of one
- * process. A line without a timestamp, such as a line of a stack trace, belongs to the line before it.
+ * Filters a log that has one JSON object per line. All processes of a node write to one log, and `component`
+ * selects the lines of one process. A line without a timestamp, such as a line of a stack trace, belongs to
+ * the line before it.
  */
 export class LineChooser {
   readonly #component: string | undefined;

@@ -1,9 +1,10 @@
 /**
- * Builds the pods in `kube-system` that represent the lab's members, much as mirror pods represent kubeadm's control plane. Pure.
+ * Builds the pods in `kube-system` that represent the lab's members, much as mirror pods represent kubeadm's
+ * control plane. Pure.
  *
- * A node's kube-proxy and DNS pods are bound to that node. The control plane runs outside the nodes, so its pods have a `nodeName` for
- * which no Node object exists, unless the lab has kubeadm's conventions. All these pods are mirror pods, so
- * `kubectl drain` skips them. They tolerate every NoExecute taint.
+ * A node's kube-proxy and DNS pods are bound to that node. The control plane runs outside the nodes, so its
+ * pods have a `nodeName` for which no Node object exists, unless the lab has kubeadm's conventions. All these
+ * pods are mirror pods, so `kubectl drain` skips them. They tolerate every NoExecute taint.
  */
 import { rfc3339 } from '@kubelab/component-base';
 import type { ShownMember } from '@kubelab/lab';
@@ -20,12 +21,15 @@ import {
 import type { KeptProcess } from '@kubelab/lab/processes';
 
 /**
- * The `schedulerName` of the pods that represent members. It is also used to select these pods. The value is duplicated from
- * `@kubelab/api`, because the supervisor does not load that package.
+ * The `schedulerName` of the pods that represent members. It is also used to select these pods. The value is
+ * duplicated from `@kubelab/api`, because the supervisor does not load that package.
  */
 export const MEMBERS_SCHEDULER = 'kubelab-members';
 
-/** The `nodeName` of the control plane's pods. Without a node name, tools would treat these pods as unscheduled. */
+/**
+ * The `nodeName` of the control plane's pods. Without a node name, tools would treat these pods as
+ * unscheduled.
+ */
 const CONTROL_PLANE = 'control-plane';
 
 export type MemberPod = NewObject<Pod> & {
@@ -59,8 +63,8 @@ export interface WantedPod {
 }
 
 /**
- * Returns the Pod objects that stand in for the lab's components in the API. Hollow nodes get no such pods, because they run neither
- * kube-proxy nor DNS.
+ * Returns the Pod objects that stand in for the lab's components in the API. Hollow nodes get no such pods,
+ * because they run neither kube-proxy nor DNS.
  */
 export function memberPods(plan: LabPlan, configOf: (member: string) => string): WantedPod[] {
   const { members, hasPodNetwork, keepsPodsWithoutNode } = describeLab(plan);
@@ -74,7 +78,9 @@ export function memberPods(plan: LabPlan, configOf: (member: string) => string):
   });
 }
 
-/** Returns the sorted names of the control plane nodes, as identified by the kind tool's naming convention. */
+/**
+ * Returns the sorted names of the control plane nodes, as identified by the kind tool's naming convention.
+ */
 export function kindControlPlanes(members: readonly ShownMember[]): string[] {
   return members
     .flatMap(({ kind, name }) => (kind === 'node' && /-control-plane\d*$/.test(name) ? [name] : []))
@@ -84,8 +90,9 @@ export function kindControlPlanes(members: readonly ShownMember[]): string[] {
 /**
  * Returns the pods that represent a component or node of the lab.
  *
- * `kindNodes` is set only for a kind cluster, and lists its control plane nodes. In a kind cluster, control plane pods are named after
- * those nodes, as with kubeadm. A kind cluster's nodes get no mirror pods, because their components run as ordinary pods.
+ * `kindNodes` is set only for a kind cluster, and lists its control plane nodes. In a kind cluster, control
+ * plane pods are named after those nodes, as with kubeadm. A kind cluster's nodes get no mirror pods, because
+ * their components run as ordinary pods.
  *
  * `hosts` is the result of `nominalHosts`. Pods on these nodes have kubeadm's names and resource requests.
  */
@@ -104,7 +111,8 @@ export function podsOfMember(
   return parts.map(({ component, labels }) => {
     const requests =
       hosts.includes(node ?? '') && KUBEADM_REQUESTS[component === 'dns' ? 'coredns' : component];
-    // For a process on a node, show only the component's name as the command, because the node chooses the flags itself.
+    // For a process on a node, show only the component's name as the command, because the node chooses the
+    // flags itself.
     const words = member.kind === 'node' ? [component] : command();
     // Upstream binaries are started by absolute path, so they get no `kubelab` prefix.
     const start = words[0]?.startsWith('/') === true ? [] : ['kubelab'];
@@ -152,8 +160,8 @@ function podNameOf(
 }
 
 /**
- * Maps the name of each built-in container in a kind cluster to the component name that appears in its log lines. The API server requests
- * such a container's log under the name `<container>-<node>`.
+ * Maps the name of each built-in container in a kind cluster to the component name that appears in its log
+ * lines. The API server requests such a container's log under the name `<container>-<node>`.
  */
 const LOG_NAMES = Object.entries({
   coredns: 'dns',
@@ -179,10 +187,13 @@ export function memberOfPod<M extends ShownMember>(
   return undefined;
 }
 
-/** Whether the existing pod still matches the desired one. If not, it is replaced, because most pod fields are immutable. */
+/**
+ * Whether the existing pod still matches the desired one. If not, it is replaced, because most pod fields are
+ * immutable.
+ */
 export function isSamePod(found: MemberPod, wanted: MemberPod): boolean {
-  // A terminating pod is replaced too. Otherwise it would stay in Terminating forever, because no kubelet reports that its containers have
-  // stopped.
+  // A terminating pod is replaced too. Otherwise it would stay in Terminating forever, because no kubelet
+  // reports that its containers have stopped.
   return found.metadata.deletionTimestamp === undefined && identityOf(found) === identityOf(wanted);
 }
 
@@ -212,7 +223,8 @@ export function memberPodStatus(
     lastTransitionTime: now,
     ...(isReady ? {} : { reason: 'ContainersNotReady', message: `${member.name} is not running` }),
   });
-  // The pod IP is only set for members with their own address, because members on loopback would all share the same IP.
+  // The pod IP is only set for members with their own address, because members on loopback would all share
+  // the same IP.
   const { address } = member;
   const hasAddress = address !== undefined && !address.startsWith('127.');
   return {
@@ -292,14 +304,20 @@ function endOf(
   };
 }
 
-/** Converts `exit 1` or a signal name to an exit code, as a shell does. An exit that was not observed counts as SIGKILL. */
+/**
+ * Converts `exit 1` or a signal name to an exit code, as a shell does. An exit that was not observed counts
+ * as SIGKILL.
+ */
 function exitCodeOf(how = 'SIGKILL'): number {
   const code = /^exit (\d+)$/.exec(how)?.[1];
   if (code !== undefined) return Number(code);
   return how === 'SIGTERM' ? 143 : 137;
 }
 
-/** Reports whether the status has changed enough to be written. Changes that only affect timestamps are ignored. */
+/**
+ * Reports whether the status has changed enough to be written. Changes that only affect timestamps are
+ * ignored.
+ */
 export function hasStateChanged(before: PodStatus | undefined, status: PodStatus): boolean {
   return stateText(before) !== stateText(status);
 }

@@ -10,12 +10,21 @@ export interface WatchedNode extends MarkedNode {
   };
 }
 
-/** `kubelab stop` gives a node 20 s to shut down. If it is still Ready after this time, the command was interrupted or the node is back. */
+/**
+ * `kubelab stop` gives a node 20 s to shut down. If it is still Ready after this time, the command was
+ * interrupted or the node is back.
+ */
 const SHUTDOWN_MS_MAX = 30_000;
 
-/** Decides when the taint that `kubelab stop` adds is no longer needed. A kubelet cannot remove it, because it may not change taints. */
+/**
+ * Decides when the taint that `kubelab stop` adds is no longer needed. A kubelet cannot remove it, because it
+ * may not change taints.
+ */
 export class StoppingNodes {
-  /** For each tainted node: when the taint was first seen, and the Ready condition's transition time at that moment. */
+  /**
+   * For each tainted node: when the taint was first seen, and the Ready condition's transition time at that
+   * moment.
+   */
   #seen = new Map<string, { readonly transition: string | undefined; readonly sinceMs: number }>();
   /** Whether a tainted node is Ready, so that the passing of time alone can change the result of `back`. */
   isWaiting = false;

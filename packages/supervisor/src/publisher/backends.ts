@@ -11,7 +11,9 @@ interface EndpointSlice {
   readonly endpoints?: readonly { nodeName?: string; conditions?: { ready?: boolean } }[] | null;
 }
 
-/** Connects to a Service as a client outside the cluster does, so that kube-proxy and NetworkPolicies apply. */
+/**
+ * Connects to a Service as a client outside the cluster does, so that kube-proxy and NetworkPolicies apply.
+ */
 export class Backends {
   readonly #connection: Connection;
   readonly #dial: Dial;

@@ -1,4 +1,7 @@
-/** Carries TCP connections from the host into the network of a container lab, with HTTP CONNECT over mutual TLS. */
+/**
+ * Carries TCP connections from the host into the network of a container lab, with HTTP CONNECT over mutual
+ * TLS.
+ */
 import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
 import type { Socket } from 'node:net';

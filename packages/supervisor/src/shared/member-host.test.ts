@@ -9,7 +9,10 @@ import { type ComponentContext, type FlagSpecs, realClock } from '@kubelab/compo
 import { eventually, FakeClock } from '@kubelab/component-base/testing';
 import { MemberHost } from './member-host.ts';
 
-/** Starts two members in this process. Each runs a timer and an echo server that it never closes, and logs when it stops. */
+/**
+ * Starts two members in this process. Each runs a timer and an echo server that it never closes, and logs
+ * when it stops.
+ */
 async function twoMembers(t: TestContext) {
   const folder = mkdtempSync(join(tmpdir(), 'kubelab-host-'));
   const seen = new Map<string, { port: number; ticks: number; context: ComponentContext<FlagSpecs> }>();

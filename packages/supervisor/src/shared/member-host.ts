@@ -11,8 +11,8 @@ const CLEAN_UP_MS = 3000;
 /** etcd starts first, then the API servers, then all other members. */
 const EARLY = ['etcd-lite', 'apiserver'];
 /**
- * How long a member waits for its dependencies to start. There is a limit because a dependency may itself be waiting for a member that is
- * down.
+ * How long a member waits for its dependencies to start. There is a limit because a dependency may itself be
+ * waiting for a member that is down.
  */
 const TURN_MS = 10_000;
 
@@ -35,8 +35,8 @@ export class MemberHost {
   }
 
   /**
-   * Waits until this member's dependencies have started. Otherwise the member's first request would fail, and the retry backoff would take
-   * longer than this wait.
+   * Waits until this member's dependencies have started. Otherwise the member's first request would fail, and
+   * the retry backoff would take longer than this wait.
    */
   async #turnOf({ words: [component = ''] }: SharedSpec): Promise<void> {
     const earlier = EARLY.includes(component) ? EARLY.slice(0, EARLY.indexOf(component)) : EARLY;
@@ -50,8 +50,8 @@ export class MemberHost {
   }
 
   /**
-   * Installs process-wide handlers for SIGUSR2 and uncaught errors. An uncaught error affects only the member that threw it. Errors that
-   * belong to no member go to `fatal`.
+   * Installs process-wide handlers for SIGUSR2 and uncaught errors. An uncaught error affects only the member
+   * that threw it. Errors that belong to no member go to `fatal`.
    */
   takeOverProcess(fatal: MemberScope['fatal']): void {
     process.on('SIGUSR2', () => this.readCutFiles());
@@ -87,7 +87,8 @@ class HostedMember implements RunningProcess {
       .run(() => this.#start(load, turn))
       .catch((err: unknown) => this.#fail('start failed', err));
     this.ended = this.#end.promise.then(async (how) => {
-      // Call `#stopParts` now, and again once startup has finished, because a startup in progress may register more stop handlers.
+      // Call `#stopParts` now, and again once startup has finished, because a startup in progress may
+      // register more stop handlers.
       const stopped = this.#scope.run(() =>
         Promise.all([this.#stopParts(), this.started.then(this.#stopParts)]),
       );
@@ -142,7 +143,10 @@ class HostedMember implements RunningProcess {
     this.#endAs('exit 1');
   }
 
-  /** SHARE-2: terminates the member. Afterwards it sends no messages and writes no logs, like a process that has exited. */
+  /**
+   * SHARE-2: terminates the member. Afterwards it sends no messages and writes no logs, like a process that
+   * has exited.
+   */
   #endAs(how: string): void {
     this.#isEnding = true;
     this.#scope.setCut(true);
@@ -150,7 +154,10 @@ class HostedMember implements RunningProcess {
     this.#end.resolve(how);
   }
 
-  /** Creates the member's logger. It reopens the log file for each line, so that a thousand members do not keep a thousand files open. */
+  /**
+   * Creates the member's logger. It reopens the log file for each line, so that a thousand members do not
+   * keep a thousand files open.
+   */
   #logger(component: string, isVerbose: boolean): Logger {
     const write = (line: string) => {
       try {

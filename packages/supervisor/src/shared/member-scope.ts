@@ -3,13 +3,18 @@ import type { Server, Socket } from 'node:net';
 import { type Clock, sleepOn, type Timer } from '@kubelab/component-base';
 import { guardSockets, type SocketGuard } from '@kubelab/component-base/cut-off';
 
-/** Identifies the member whose code is running. Node.js propagates this value to every callback and promise that the code creates. */
+/**
+ * Identifies the member whose code is running. Node.js propagates this value to every callback and promise
+ * that the code creates.
+ */
 const running = new AsyncLocalStorage<MemberScope>();
-// Whether the socket guard is installed. The flag is process-wide, because the guard patches built-in Node.js classes.
+// Whether the socket guard is installed. The flag is process-wide, because the guard patches built-in Node.js
+// classes.
 let isGuarded = false;
 
 /**
- * The timers and TCP sockets of one member in a shared process. It emulates what the kernel does when it pauses or kills a process.
+ * The timers and TCP sockets of one member in a shared process. It emulates what the kernel does when it
+ * pauses or kills a process.
  * SHARE-1: a fault in one member does not affect another's timers or sockets.
  */
 export class MemberScope implements SocketGuard {
@@ -44,7 +49,10 @@ export class MemberScope implements SocketGuard {
     return running.getStore();
   }
 
-  /** Runs `code` in this component's scope. Every socket and timer that the code creates, now or later, belongs to the component. */
+  /**
+   * Runs `code` in this component's scope. Every socket and timer that the code creates, now or later,
+   * belongs to the component.
+   */
   run<T>(code: () => T): T {
     return running.run(this, code);
   }
@@ -59,8 +67,8 @@ export class MemberScope implements SocketGuard {
   }
 
   /**
-   * Pauses the member. Its open connections are closed, because Node keeps reading from paused HTTP/2 sockets. New connections get no
-   * response.
+   * Pauses the member. Its open connections are closed, because Node keeps reading from paused HTTP/2
+   * sockets. New connections get no response.
    */
   pause(): void {
     this.#held ??= [];

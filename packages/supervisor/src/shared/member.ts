@@ -13,7 +13,10 @@ const flags = {
   },
 } as const;
 
-/** A process that runs several members. Like the process of a single member, it keeps running if the supervisor dies. */
+/**
+ * A process that runs several members. Like the process of a single member, it keeps running if the
+ * supervisor dies.
+ */
 export const sharedProcess: ComponentOptions<typeof flags> = {
   name: 'shared-process',
   summary: "Runs several members of a lab in one process, controlled by the lab's supervisor.",
@@ -21,13 +24,14 @@ export const sharedProcess: ComponentOptions<typeof flags> = {
   start({ flags, clock, log, fatal, onStop }) {
     if (process.send === undefined && flags.members === undefined)
       throw new UsageError("only a lab's supervisor can start this process");
-    // Reduce the pool size from its default of 64 KiB. TLS and gRPC hold a few tiny buffers per node, and each buffer keeps its whole pool
-    // in memory.
+    // Reduce the pool size from its default of 64 KiB. TLS and gRPC hold a few tiny buffers per node, and
+    // each buffer keeps its whole pool in memory.
     Buffer.poolSize = 4 * 1024;
     const host = new MemberHost(clock);
     host.takeOverProcess(fatal);
     if (flags.members !== undefined) {
-      // When a light lab runs in a container, this process itself restarts the components that it hosts. They all write to the same log.
+      // When a light lab runs in a container, this process itself restarts the components that it hosts. They
+      // all write to the same log.
       const manager = new ProcessManager((_, { shared }) => host.start(must(shared)), clock, log);
       onStop(() => manager.stopAll());
       for (const [name, words] of Object.entries(JSON.parse(flags.members) as MemberCommands)) {

@@ -1,15 +1,18 @@
 import type { ComponentOptions, FlagSpecs } from '@kubelab/component-base';
 
 type Member = ComponentOptions<FlagSpecs>;
-/** Registers a listener for machine shutdown. A component that shares a process is notified this way instead of by SIGPWR. */
+/**
+ * Registers a listener for machine shutdown. A component that shares a process is notified this way instead
+ * of by SIGPWR.
+ */
 type OnShutdown = (listener: () => void) => void;
 
 // The kubelets of one process share a semaphore, so that only a few of them start at a time.
 let kubelets: ((onShutdown: OnShutdown) => Member) | undefined;
 
 /**
- * Loaders for the components that can share a process, keyed by the first word of the component's command line. Each component is imported
- * when it is first needed.
+ * Loaders for the components that can share a process, keyed by the first word of the component's command
+ * line. Each component is imported when it is first needed.
  */
 const MEMBERS: Readonly<Record<string, (onShutdown: OnShutdown) => Promise<Member>>> = {
   'etcd-lite': async () => (await import('@kubelab/etcd-lite/member')).etcdLite,
@@ -25,8 +28,8 @@ const MEMBERS: Readonly<Record<string, (onShutdown: OnShutdown) => Promise<Membe
 };
 
 /**
- * Loads the `Member` that runs `component`, and returns it with its arguments. For `node` this is the kubelet, because a hollow node runs
- * nothing else.
+ * Loads the `Member` that runs `component`, and returns it with its arguments. For `node` this is the
+ * kubelet, because a hollow node runs nothing else.
  */
 export async function loadProgram(
   component: string,

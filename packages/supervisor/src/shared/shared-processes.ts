@@ -8,8 +8,8 @@ import {
 } from '@kubelab/lab/processes';
 
 /**
- * How long a shared process may take to kill one of its members. After that, the process is considered hung, and is killed together with
- * all its members.
+ * How long a shared process may take to kill one of its members. After that, the process is considered hung,
+ * and is killed together with all its members.
  */
 const KILL_MS = 30_000;
 
@@ -20,7 +20,8 @@ interface Shared {
 }
 
 /**
- * Manages shared processes for the supervisor. A shared process starts with its first member, and exits when its last member has exited.
+ * Manages shared processes for the supervisor. A shared process starts with its first member, and exits when
+ * its last member has exited.
  */
 export class SharedProcesses {
   readonly #clock: Clock;
@@ -30,7 +31,10 @@ export class SharedProcesses {
     this.#clock = clock;
   }
 
-  /** Starts a member. If its shared process is not running yet, that process is first started from `processSpec`. */
+  /**
+   * Starts a member. If its shared process is not running yet, that process is first started from
+   * `processSpec`.
+   */
   start(name: string, spec: SharedSpec, processSpec: ProcessSpec): RunningProcess {
     const { process, members } = this.#running.get(spec.process) ?? this.#spawn(spec.process, processSpec);
     const send = (order: Order) => process.send(order);

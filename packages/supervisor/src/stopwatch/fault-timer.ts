@@ -14,15 +14,21 @@ export interface TimerDeps {
 }
 
 const TICK_MS = 40;
-/** Each step examines every pod, so a stopwatch that runs for long, or in a large cluster, is less precise. */
+/**
+ * Each step examines every pod, so a stopwatch that runs for long, or in a large cluster, is less precise.
+ */
 const SLOW = { afterMs: 30_000, podCount: 3000, tickMs: 250 };
 /** Reading the members starts a process in a container lab, so it is done less often. */
 const MEMBERS_MS = 500;
-/** A member may still look healthy for this long after the operation, as a static pod that is being stopped does. */
+/**
+ * A member may still look healthy for this long after the operation, as a static pod that is being stopped
+ * does.
+ */
 const TAKES_EFFECT_MS = 3000;
 
 /**
- * STOPWATCH-2: times the recovery from one fault. The dashboard and `--watch` only show the result, so they agree.
+ * STOPWATCH-2: times the recovery from one fault. The dashboard and `--watch` only show the result, so they
+ * agree.
  *
  * The timer first reads the state before the fault and becomes ready. It has a timing only after `confirm`.
  */

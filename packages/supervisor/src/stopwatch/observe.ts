@@ -8,8 +8,8 @@ import { Mirror } from '../cluster/mirror.ts';
 import type { StoreReader } from '../control/store-status.ts';
 
 /**
- * Returns the part of the cluster's state that reacts to a fault, or undefined while it is being read. Throws if
- * it cannot be read. `isHarmed` is false until the fault may have happened.
+ * Returns the part of the cluster's state that reacts to a fault, or undefined while it is being read. Throws
+ * if it cannot be read. `isHarmed` is false until the fault may have happened.
  */
 export type Look = (members: readonly Member[], isHarmed: boolean) => Promise<ClusterState | undefined>;
 

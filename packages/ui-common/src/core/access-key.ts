@@ -4,8 +4,8 @@ import { createHmac, hkdfSync, randomBytes, timingSafeEqual } from 'node:crypto'
 export const KEY_VALID_MS = 24 * 3_600_000;
 
 /**
- * Derives the secret for access keys from the dashboard's private key. That key is in the lab's folder, so the CLI can derive the same
- * secret.
+ * Derives the secret for access keys from the dashboard's private key. That key is in the lab's folder, so
+ * the CLI can derive the same secret.
  */
 export function visitSecret(identityKey: string): Buffer {
   return Buffer.from(hkdfSync('sha256', identityKey.trim(), '', 'kubelab dashboard', 32));

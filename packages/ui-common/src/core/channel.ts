@@ -1,6 +1,7 @@
 /**
- * The protocol of the dashboard's single WebSocket. Each watch, followed log and terminal is a stream, with a number that the browser
- * chooses. The browser sends JSON. The server responds with `<number> <kind> <text>`, so that the API's JSON is not encoded twice.
+ * The protocol of the dashboard's single WebSocket. Each watch, followed log and terminal is a stream, with a
+ * number that the browser chooses. The browser sends JSON. The server responds with `<number> <kind> <text>`,
+ * so that the API's JSON is not encoded twice.
  */
 export type PageMessage =
   | { readonly id: number; readonly op: 'read'; readonly path: string; readonly accept?: string }
@@ -9,15 +10,21 @@ export type PageMessage =
   | { readonly id: number; readonly op: 'size'; readonly columns: number; readonly rows: number }
   | { readonly id: number; readonly op: 'end' };
 
-/** `open`: the stream has started. `data`: a chunk of text. `end`: the stream has ended, optionally with a reason. */
+/**
+ * `open`: the stream has started. `data`: a chunk of text. `end`: the stream has ended, optionally with a
+ * reason.
+ */
 export type StreamEvent = 'open' | 'data' | 'end';
 
 /**
- * The name of the header that carries a session in requests and in the response to a sign-in, and of its entry in
- * `localStorage`. A cookie would also be sent to every other port of the same host.
+ * The name of the header that carries a session in requests and in the response to a sign-in, and of its
+ * entry in `localStorage`. A cookie would also be sent to every other port of the same host.
  */
 export const SESSION_NAME = 'x-kubelab-session';
-/** Browsers cannot set headers on a WebSocket, so they offer the session as a second subprotocol after this one. */
+/**
+ * Browsers cannot set headers on a WebSocket, so they offer the session as a second subprotocol after this
+ * one.
+ */
 export const CHANNEL_PROTOCOL = 'kubelab';
 
 export const STREAMS_MAX = 100;
@@ -37,7 +44,10 @@ export function decodeEvent(message: string): { id: number; kind: StreamEvent; t
   };
 }
 
-/** Parses a message from the browser. Returns undefined if it is invalid; the dashboard never sends invalid messages. */
+/**
+ * Parses a message from the browser. Returns undefined if it is invalid; the dashboard never sends invalid
+ * messages.
+ */
 export function parsePageMessage(text: string): PageMessage | undefined {
   let value: unknown;
   try {

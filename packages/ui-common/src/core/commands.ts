@@ -11,8 +11,9 @@ export interface CommandTarget {
 }
 
 /**
- * Rewrites a command line that begins with `kubelab` or `kubectl`, and leaves others unchanged. kubectl is run
- * through kubelab, because the user's own may be missing, or may have another cluster as its current context.
+ * Rewrites a command line that begins with `kubelab` or `kubectl`, and leaves others unchanged. kubectl is
+ * run through kubelab, because the user's own may be missing, or may have another cluster as its current
+ * context.
  */
 export function commandFor({ lab, launcher }: CommandTarget, command: string): string {
   const [, program, rest = ''] = /^(kubelab|kubectl)( .*)$/s.exec(command) ?? [];

@@ -1,7 +1,13 @@
-/** Constants for the demo app that the dashboard and the CLI share. The demo's files are in this package's `demo/` folder. */
+/**
+ * Constants for the demo app that the dashboard and the CLI share. The demo's files are in this package's
+ * `demo/` folder.
+ */
 export const DEMO_NAMESPACE = 'kubelab-demo';
 export const DEMO_HOST = 'demo.kubelab.localhost';
-/** The dashboard and the CLI apply the demo with the same field manager, so that each can update the other's objects. */
+/**
+ * The dashboard and the CLI apply the demo with the same field manager, so that each can update the other's
+ * objects.
+ */
 export const DEMO_MANAGER = 'kubelab-demo';
 
 export const HOLLOW_DEMO =
@@ -26,7 +32,8 @@ export function demoUrl(webPort: number | string): string {
 }
 
 /**
- * Returns the API path of a demo object. The resource name is derived from the kind, because all kinds in the demo have regular plurals.
+ * Returns the API path of a demo object. The resource name is derived from the kind, because all kinds in the
+ * demo have regular plurals.
  */
 export function demoPath({ apiVersion, kind, metadata }: DemoObject): string {
   const resource = `${kind.toLowerCase()}${kind.endsWith('s') ? 'es' : 's'}`;

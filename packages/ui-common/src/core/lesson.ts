@@ -1,8 +1,14 @@
-/** The state of a lesson. The tutor in `packages/learn` sends it, and the dashboard's server forwards it to the browser. */
+/**
+ * The state of a lesson. The tutor in `packages/learn` sends it, and the dashboard's server forwards it to
+ * the browser.
+ */
 
 /** Streams whose path starts with this prefix are routed to the tutor instead of the API server. */
 export const LESSON_PATH = '/lesson/';
-/** The path at which the dashboard accepts the tutor's WebSocket. The tutor sends its access key in `TUTOR_KEY_HEADER`. */
+/**
+ * The path at which the dashboard accepts the tutor's WebSocket. The tutor sends its access key in
+ * `TUTOR_KEY_HEADER`.
+ */
 export const TUTOR_PATH = '/tutor';
 export const TUTOR_KEY_HEADER = 'x-kubelab-key';
 
@@ -25,7 +31,10 @@ export interface TextElement {
   /** The number of an ordered list's first item. */
   readonly start?: number | undefined;
   readonly language?: string | undefined;
-  /** The action to perform when the learner clicks a code block. `interrupt` sends Ctrl+C before it runs the code. */
+  /**
+   * The action to perform when the learner clicks a code block. `interrupt` sends Ctrl+C before it runs the
+   * code.
+   */
   readonly action?: 'exec' | 'interrupt' | 'copy' | undefined;
   /** The source lines that a file link points to. */
   readonly source?: { readonly path: string; readonly text: string } | undefined;

@@ -1,4 +1,6 @@
-/** What Kubernetes promises once the faults have ended. Each function yields what is not yet as it should be. */
+/**
+ * What Kubernetes promises once the faults have ended. Each function yields what is not yet as it should be.
+ */
 import {
   ControllerRevision,
   CronJob,

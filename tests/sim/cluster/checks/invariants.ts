@@ -43,7 +43,10 @@ const isInDoubt = (caller?: Caller) => (caller?.code ?? 0) >= 500;
 const finishOf = (job: Job) =>
   job.status?.conditions?.find(({ type }) => type === 'Complete' || type === 'Failed');
 
-/** Collects requests by key. `isOrderly` tells whether one process has sent them all and knows what became of them. */
+/**
+ * Collects requests by key. `isOrderly` tells whether one process has sent them all and knows what became of
+ * them.
+ */
 function requestLog() {
   const log = new Map<string, (Caller | undefined)[]>();
   const isOrderly = (key: string, next?: Caller) => {
@@ -212,7 +215,9 @@ function checkStorage(world: World, state: State): void {
 }
 
 function checkNodes(world: World, state: State, api: ApiNetwork): void {
-  /** The request that gave each pod its node or each node its CIDR, unless its client had already given up. */
+  /**
+   * The request that gave each pod its node or each node its CIDR, unless its client had already given up.
+   */
   const assigners = new Map<string, Caller | undefined>();
   const requireAlone = (
     check: string,

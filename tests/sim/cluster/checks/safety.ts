@@ -90,7 +90,10 @@ function checkAllocations(state: State): void {
   });
 }
 
-/** The garbage collector deletes only objects whose owners are all gone or are being deleted in the foreground. */
+/**
+ * The garbage collector deletes only objects whose owners are all gone or are being deleted in the
+ * foreground.
+ */
 function checkCollection(state: State): void {
   state.on('any', (change) => {
     // The API server deletes an IPAddress in the same transaction as its Service.

@@ -65,7 +65,8 @@ export const NODE_RACES: Races = {
       remove(Node, 'extra-1').then(() => create(Node, 'extra-1', cordoned)),
     );
     await sleep(1000);
-    // etcd changes its leader during two assignments. Only the first is committed, and the second is retried first.
+    // etcd changes its leader during two assignments. Only the first is committed, and the second is retried
+    // first.
     void create(Node, 'extra-2', cordoned);
     await hold(/^node-ipam patch/, async (first) => {
       void create(Node, 'extra-3', cordoned);

@@ -84,7 +84,9 @@ export class ApiNetwork {
   }
 }
 
-/** TCP loses a response only with its connection, which the client notices long before a write's time limit. */
+/**
+ * TCP loses a response only with its connection, which the client notices long before a write's time limit.
+ */
 const LOSS_NOTICED_MS = 10_000;
 
 export class Connection {
@@ -186,8 +188,9 @@ export class Connection {
   }
 
   /**
-   * Ends the watches of a resource with 410 Gone. The client never sees the events that are still delayed. Calls
-   * `onHiddenDeletion` if one of those is a deletion, which the client must then work out from a new list.
+   * Ends the watches of a resource with 410 Gone. The client never sees the events that are still delayed.
+   * Calls `onHiddenDeletion` if one of those is a deletion, which the client must then work out from a new
+   * list.
    */
   expire(resource: string, onHiddenDeletion?: () => void): void {
     for (const [id, watch] of this.#watches)

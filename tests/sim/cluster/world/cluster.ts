@@ -134,7 +134,9 @@ export function startCluster(world: World, timings: Timings, folder: string) {
   return { clocks: clocksOfLab(plan), network, api, etcd, apiservers, nodes, processes, clients };
 }
 
-/** Gives each process the identity of its certificate in a lab, so that RBAC and the Node authorizer apply. */
+/**
+ * Gives each process the identity of its certificate in a lab, so that RBAC and the Node authorizer apply.
+ */
 function peerAt(address: string): Peer {
   const [commonName = '', ...organizations] = address.startsWith('node-')
     ? [`system:node:${address}`, 'system:nodes']

@@ -25,7 +25,10 @@ export class Etcd {
   readonly listeners = new Set<(commit: Commit) => void>();
   /** A transaction fails without any effect if one of these functions returns true for its keys. */
   readonly vetoes = new Set<(write: Pick<Commit, 'ops' | 'caller'>) => boolean>();
-  /** A transaction waits for the promise that one of these functions returns, and is dropped if that gives false. */
+  /**
+   * A transaction waits for the promise that one of these functions returns, and is dropped if that gives
+   * false.
+   */
   readonly delays = new Set<(write: Pick<Commit, 'ops' | 'caller'>) => Promise<boolean> | undefined>();
   readonly #run: Run;
   readonly #network: Network;

@@ -72,7 +72,9 @@ export class SimNode {
     agent.run(signal).catch((err: unknown) => signal.aborted || context.fatal('kubelet failed', err));
   }
 
-  /** Returns the runtime as one kubelet process sees it: calls take time, and wait while the runtime hangs. */
+  /**
+   * Returns the runtime as one kubelet process sees it: calls take time, and wait while the runtime hangs.
+   */
   #connectRuntime(run: Run): Runtime {
     const world = this.#world;
     const runtime = this.#runtime;

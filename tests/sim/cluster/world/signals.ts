@@ -1,8 +1,9 @@
 import { setMaxListeners } from 'node:events';
 
 /**
- * Replaces `AbortSignal.any` until it is disposed. Node.js keeps such a signal for as long as it has a listener,
- * and a killed process never removes its listeners, so every simulated cluster would stay in memory.
+ * Replaces `AbortSignal.any` until it is disposed. Node.js keeps such a signal for as long as it has a
+ * listener, and a killed process never removes its listeners, so every simulated cluster would stay in
+ * memory.
  */
 export function collectableSignals(): Disposable {
   const real = AbortSignal.any.bind(AbortSignal);

@@ -11,8 +11,8 @@ import { validateConditions } from '../shared/conditions.ts';
 import { UNSET, withNameAndAge } from '../shared/table.ts';
 
 /**
- * Rules shared by mutating and validating policies. The API server validates them in `admission/policies/configuration.ts`, as that needs
- * CEL.
+ * Rules shared by mutating and validating policies. The API server validates them in
+ * `admission/policies/configuration.ts`, as that needs CEL.
  */
 const policyRules: KindRules<MutatingAdmissionPolicy | ValidatingAdmissionPolicy> = {
   acceptsAnyFinalizer: true,

@@ -9,8 +9,8 @@ import { UNSET, withNameAndAge } from '../shared/table.ts';
 import { defaultMatch } from './policies.ts';
 
 /**
- * The rules for both MutatingAdmissionPolicyBinding and ValidatingAdmissionPolicyBinding. They include no validation, which is in the API
- * server's admission policy code.
+ * The rules for both MutatingAdmissionPolicyBinding and ValidatingAdmissionPolicyBinding. They include no
+ * validation, which is in the API server's admission policy code.
  */
 export const policyBindingRules: KindRules<
   MutatingAdmissionPolicyBinding | ValidatingAdmissionPolicyBinding

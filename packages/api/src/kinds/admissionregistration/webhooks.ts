@@ -20,8 +20,8 @@ function defaultWebhook(webhook: ValidatingWebhook | MutatingWebhook): void {
 }
 
 /**
- * Rules shared by mutating and validating webhook configurations. The API server validates them in `admission/webhooks/validate.ts`, as
- * that needs CEL.
+ * Rules shared by mutating and validating webhook configurations. The API server validates them in
+ * `admission/webhooks/validate.ts`, as that needs CEL.
  */
 const webhookRules: KindRules<MutatingWebhookConfiguration | ValidatingWebhookConfiguration> = {
   acceptsAnyFinalizer: true,

@@ -85,7 +85,10 @@ const TEMPLATE_GENERATION = 'deprecated.daemonset.template.generation';
 
 const isInteger = (text = '0'): boolean => /^[+-]?\d+$/.test(text);
 
-/** Tracks the template generation in an annotation. A client may set the initial value; after that, only the server changes it. */
+/**
+ * Tracks the template generation in an annotation. A client may set the initial value; after that, only the
+ * server changes it.
+ */
 function countTemplate(set: DaemonSet, old?: DaemonSet): void {
   const text = (old ?? set).metadata.annotations?.[TEMPLATE_GENERATION] ?? '';
   const sent = set.metadata.annotations?.[TEMPLATE_GENERATION];
@@ -126,7 +129,10 @@ function* validateDaemonSet({ metadata, spec }: DaemonSet, old?: DaemonSet): Err
 
 type RollingUpdate = NonNullable<DaemonSet['spec']['updateStrategy']>['rollingUpdate'];
 
-/** Exactly one of maxSurge and maxUnavailable must be zero: on each node, the new pod starts either before or after the old one stops. */
+/**
+ * Exactly one of maxSurge and maxUnavailable must be zero: on each node, the new pod starts either before or
+ * after the old one stops.
+ */
 function* validateRollingUpdate(update: RollingUpdate): Errors {
   const path = 'spec.updateStrategy.rollingUpdate';
   if (update === undefined) {

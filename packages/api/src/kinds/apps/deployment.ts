@@ -30,7 +30,8 @@ export const deploymentRules: KindRules<Deployment> = {
   needsSpec: true,
   podSpecPath: 'spec.template.spec',
   applyDefaults: defaultDeployment,
-  // Annotations count as desired state, because they hold rollback information and the `kubernetes.io/change-cause` text.
+  // Annotations count as desired state, because they hold rollback information and the
+  // `kubernetes.io/change-cause` text.
   desiredState: ({ spec, metadata }) => [spec, metadata.annotations],
   statusIgnores: ['labels'],
   validate: validateDeployment,

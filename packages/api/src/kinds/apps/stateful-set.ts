@@ -64,7 +64,10 @@ function defaultStatefulSet(set: StatefulSet): void {
   }
 }
 
-/** A stored claim template may have both `dataSource` and `dataSourceRef` while the manifest has only one. That is not a change. */
+/**
+ * A stored claim template may have both `dataSource` and `dataSourceRef` while the manifest has only one.
+ * That is not a change.
+ */
 function keepDataSources({ spec }: StatefulSet, old: StatefulSet): void {
   for (const [index, { spec: claim }] of (spec.volumeClaimTemplates ?? []).entries()) {
     const { dataSource, dataSourceRef } = old.spec.volumeClaimTemplates?.[index]?.spec ?? {};
@@ -95,11 +98,13 @@ function* validateStatefulSet({ spec }: StatefulSet, old?: StatefulSet): Errors 
     const field = `spec.persistentVolumeClaimRetentionPolicy.${when}`;
     yield* oneOf(field, spec.persistentVolumeClaimRetentionPolicy?.[when], ['Retain', 'Delete']);
   }
-  // These fields are immutable, and stored values may predate the current rules, so they are only checked on create.
+  // These fields are immutable, and stored values may predate the current rules, so they are only checked on
+  // create.
   if (old === undefined) {
     for (const [index, claim] of (spec.volumeClaimTemplates ?? []).entries()) {
       yield* validateClaimSpec(claim.spec, `spec.volumeClaimTemplates[${index}].spec`);
-      // The claim's name becomes a volume name in each pod, so upstream reports an invalid name under `spec.template.spec.volumes`.
+      // The claim's name becomes a volume name in each pod, so upstream reports an invalid name under
+      // `spec.template.spec.volumes`.
       const [name, path] = [claim.metadata?.name, `spec.template.spec.volumes[${index}].name`];
       if (name) yield* dnsLabel(path, name);
       else yield required(path);
@@ -155,8 +160,8 @@ function* validateRollingUpdate({ rollingUpdate }: UpdateStrategy, path: string)
 }
 
 /**
- * Returns the immutable part of the spec, for comparison on update. Fields that the server fills in may be missing from a stored
- * object, so they are left out or set to their defaults.
+ * Returns the immutable part of the spec, for comparison on update. Fields that the server fills in may be
+ * missing from a stored object, so they are left out or set to their defaults.
  */
 function withoutMutable(spec: StatefulSetSpec): Partial<StatefulSetSpec> {
   const rest: Partial<StatefulSetSpec> = { ...spec, serviceName: spec.serviceName ?? '' };

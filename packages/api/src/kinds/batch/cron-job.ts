@@ -13,7 +13,10 @@ import { WIDE } from '../shared/workloads.ts';
 import { defaultJobSpec, jobWarnings } from './job/index.ts';
 import { validateJobSpec } from './job/validation.ts';
 
-/** Job names are derived from the CronJob's name, and pod names from the Job's name, so the name must leave room for suffixes. */
+/**
+ * Job names are derived from the CronJob's name, and pod names from the Job's name, so the name must leave
+ * room for suffixes.
+ */
 const CRON_JOB_NAME_MAX = 52;
 
 export const cronJobRules: KindRules<CronJob> = {
@@ -84,8 +87,8 @@ function* validateCronJob({ spec }: CronJob, old?: CronJob): Errors {
 }
 
 /**
- * Validates the schedule. `TZ` and `CRON_TZ` are rejected in new schedules. An update may use them if the stored schedule already does,
- * because older Kubernetes versions accepted them.
+ * Validates the schedule. `TZ` and `CRON_TZ` are rejected in new schedules. An update may use them if the
+ * stored schedule already does, because older Kubernetes versions accepted them.
  */
 function* validateSchedule(schedule: string | undefined, timeZone: string | undefined, old = ''): Errors {
   const path = 'spec.schedule';
@@ -123,9 +126,9 @@ const ABBREVIATED = [
 const WORDS = /^(US|[A-Z][a-z]{3,})(\/[A-Z][a-z][\w-]*)*$/;
 
 /**
- * Whether the IANA database has a zone with exactly this name. `Intl` alone is too lenient: it ignores case, and accepts offsets such as
- * `+02:00` and Java names such as `PST`. `Intl` reports the correct spelling only for canonical names, so aliases are checked against
- * patterns.
+ * Whether the IANA database has a zone with exactly this name. `Intl` alone is too lenient: it ignores case,
+ * and accepts offsets such as `+02:00` and Java names such as `PST`. `Intl` reports the correct spelling only
+ * for canonical names, so aliases are checked against patterns.
  */
 function isTimeZone(name: string): boolean {
   if (!/^[A-Z]/.test(name) || name.startsWith('SystemV/')) return false;

@@ -13,7 +13,8 @@ import { signerFields } from './fields.ts';
 const TRUST_BUNDLE_BYTES_MAX = 1024 * 1024;
 
 export const clusterTrustBundleRules: KindRules<ClusterTrustBundle> = {
-  // Only check that the name is a valid path segment. `trustBundleNameErrors` checks the rest, which depends on the signer.
+  // Only check that the name is a valid path segment. `trustBundleNameErrors` checks the rest, which depends
+  // on the signer.
   nameErrors: pathSegmentErrors,
   allowsUnconditionalUpdate: false,
   validate: validateClusterTrustBundle,

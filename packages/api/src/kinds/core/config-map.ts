@@ -20,7 +20,9 @@ export const configMapRules: KindRules<ConfigMap> = {
   ]),
 };
 
-/** Removes `data` if it is null. Upstream also defaults `data` to an empty map, but clients never see that. */
+/**
+ * Removes `data` if it is null. Upstream also defaults `data` to an empty map, but clients never see that.
+ */
 function defaultConfigMap(map: ConfigMap): void {
   if (map.data === null) delete map.data;
 }
@@ -38,7 +40,10 @@ function configMapWarnings({ metadata, data }: ConfigMap, old: ConfigMap | undef
   return isCorefile && text !== undefined && text !== old?.data?.['Corefile'] ? corefileWarnings(text) : [];
 }
 
-/** Returns the warnings for a user who writes this Corefile. Only the DNS server knows its files and variables. */
+/**
+ * Returns the warnings for a user who writes this Corefile. Only the DNS server knows its files and
+ * variables.
+ */
 function corefileWarnings(text: string): string[] {
   try {
     const { notices } = checkCorefile(text, 'Corefile', (word) => /[/{]/.test(word));

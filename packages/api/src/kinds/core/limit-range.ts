@@ -18,7 +18,10 @@ export const limitRangeRules: KindRules<LimitRange> = {
   validate: validateLimitRange,
 };
 
-/** For containers, `default` falls back to `max`, and `defaultRequest` falls back to `default` and then to `min`. */
+/**
+ * For containers, `default` falls back to `max`, and `defaultRequest` falls back to `default` and then to
+ * `min`.
+ */
 function defaultLimitRange(range: LimitRange): void {
   for (const item of range.spec?.limits ?? []) {
     if (item.type === 'Container') {
@@ -69,7 +72,10 @@ const WORDS = {
   defaultRequest: 'default request value',
   default: 'default value',
 };
-/** In each row, the first field must not exceed the second. The third entry names the field on which the error is reported. */
+/**
+ * In each row, the first field must not exceed the second. The third entry names the field on which the error
+ * is reported.
+ */
 const ORDER = [
   ['min', 'max', 'min'],
   ['min', 'defaultRequest', 'defaultRequest'],

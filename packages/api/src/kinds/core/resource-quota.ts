@@ -19,7 +19,8 @@ import { withNameAndAge } from '../shared/table.ts';
 import { onCreate } from '../shared/warnings.ts';
 
 /**
- * The rules for ResourceQuota objects. How much quota an object uses is not defined here, but in the `quota` field of its own kind's rules.
+ * The rules for ResourceQuota objects. How much quota an object uses is not defined here, but in the `quota`
+ * field of its own kind's rules.
  */
 export const resourceQuotaRules: KindRules<ResourceQuota> = {
   applyDefaults: defaultResourceQuota,

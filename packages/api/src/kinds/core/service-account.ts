@@ -11,7 +11,10 @@ export const serviceAccountRules: KindRules<ServiceAccount> = {
   printer: agePrinter,
 };
 
-/** Reduces each Secret reference to its name, because a ServiceAccount's Secrets are always in the same namespace. */
+/**
+ * Reduces each Secret reference to its name, because a ServiceAccount's Secrets are always in the same
+ * namespace.
+ */
 function keepSecretNames(account: ServiceAccount): void {
   if (account.secrets !== undefined) account.secrets = account.secrets.map(({ name }) => ({ name }));
 }

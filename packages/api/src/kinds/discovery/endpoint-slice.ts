@@ -93,7 +93,8 @@ function* validateEndpointSlice(slice: EndpointSlice, old?: EndpointSlice): Erro
   yield* oneOf('addressType', slice.addressType, ADDRESS_TYPES);
   yield* validateSlicePorts(slice);
   const found = [...validateSliceEndpoints(slice)];
-  // Unchanged endpoints are accepted even if they are invalid. The comparison is expensive, so it only runs if there are errors.
+  // Unchanged endpoints are accepted even if they are invalid. The comparison is expensive, so it only runs
+  // if there are errors.
   if (found.length > 0 && !semanticEqual(slice.endpoints, old?.endpoints)) yield* found;
   if (old !== undefined) yield* immutable('addressType', slice.addressType, old.addressType);
 }
@@ -168,7 +169,10 @@ function* validateTypedAddress(type: string, address: string, path: string, inde
   yield* reachableIp(at, address);
 }
 
-/** Validates the slice's ports. As in upstream, port numbers are not range-checked; consumers of the slice skip invalid ports. */
+/**
+ * Validates the slice's ports. As in upstream, port numbers are not range-checked; consumers of the slice
+ * skip invalid ports.
+ */
 function* validateSlicePorts({ ports }: EndpointSlice): Errors {
   yield* atMostItems('ports', ports ?? [], PORTS_MAX);
   const names = new Set<string>();

@@ -127,7 +127,9 @@ function* validateSubject(subject: FlowcontrolV1Subject, path: string): Errors {
   else yield required(`${path}.serviceAccount.namespace`, 'must specify namespace for service account');
 }
 
-/** Validates a list that is either `*` or explicit names. Returns whether the names still need to be checked. */
+/**
+ * Validates a list that is either `*` or explicit names. Returns whether the names still need to be checked.
+ */
 function* validateWildcard(
   list: readonly string[],
   what: string,

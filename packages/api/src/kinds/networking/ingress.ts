@@ -77,7 +77,9 @@ const WILDCARD_SENTENCE =
   "a wildcard DNS-1123 subdomain must start with '*.', followed by a valid DNS subdomain, which must consist of " +
   "lower case alphanumeric characters, '-' or '.' and end with an alphanumeric character";
 
-/** Validates a host name, which may be a wildcard. The `*` in `*.example.com` matches exactly one DNS label. */
+/**
+ * Validates a host name, which may be a wildcard. The `*` in `*.example.com` matches exactly one DNS label.
+ */
 function* validateHostName(host: string, path: string): Errors {
   if (!host.includes('*')) yield* because(path, host, dns1123SubdomainErrors(host));
   else if (host.length > SUBDOMAIN_CHARACTERS_MAX)

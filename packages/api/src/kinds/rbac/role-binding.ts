@@ -24,7 +24,10 @@ export const roleBindingRules: KindRules<RoleBinding> = {
   ),
 };
 
-/** A ClusterRoleBinding is validated like a RoleBinding, but it has no namespace and so cannot refer to a Role. */
+/**
+ * A ClusterRoleBinding is validated like a RoleBinding, but it has no namespace and so cannot refer to a
+ * Role.
+ */
 export const clusterRoleBindingRules: KindRules<ClusterRoleBinding> = {
   ...roleBindingRules,
   validate: (binding, old) => validateRoleAndSubjects(binding, ['ClusterRole'], old),

@@ -1,4 +1,7 @@
-/** Checks shared by the kinds of `resource.k8s.io`: driver, pool and attribute names, taints, configuration, and lists. */
+/**
+ * Checks shared by the kinds of `resource.k8s.io`: driver, pool and attribute names, taints, configuration,
+ * and lists.
+ */
 import {
   duplicate,
   invalid,
@@ -81,7 +84,9 @@ export function entryPath(path: string, key: string, most = DOMAIN_BYTES_MAX + 1
   return `${path}[${key.slice(0, head)}...${key.slice(key.length - tail)}]`;
 }
 
-/** Validates each item of a list. If there are more than `most` items, reports only that the list is too long. */
+/**
+ * Validates each item of a list. If there are more than `most` items, reports only that the list is too long.
+ */
 export function* list<T>(
   items: readonly T[] | undefined,
   path: string,
@@ -111,7 +116,10 @@ export function* set<T>(
   }
 }
 
-/** The names of a claim's requests, such as `gpu`. An alternative within a request has a name such as `gpu/large`. */
+/**
+ * The names of a claim's requests, such as `gpu`. An alternative within a request has a name such as
+ * `gpu/large`.
+ */
 export type RequestNames = ReadonlySet<string>;
 
 const REFERENCES_MAX = 32;
@@ -160,7 +168,9 @@ export function* validateDeviceToleration(toleration: DeviceToleration, path: st
 
 const PARAMETERS_BYTES_MAX = 10 * 1024;
 
-/** Validates opaque driver parameters. The size limit does not apply to parameters that are already stored. */
+/**
+ * Validates opaque driver parameters. The size limit does not apply to parameters that are already stored.
+ */
 export function* validateConfiguration(
   opaque: OpaqueDeviceConfiguration | undefined,
   path: string,

@@ -27,8 +27,8 @@ export const deviceTaintRuleRules: KindRules<DeviceTaintRule> = {
 };
 
 /**
- * Sets the taint's `timeAdded`. A claim's toleration period counts from the time at which the effect begins. An update that changes the
- * effect therefore resets `timeAdded`, unless the client changed that field too.
+ * Sets the taint's `timeAdded`. A claim's toleration period counts from the time at which the effect begins.
+ * An update that changes the effect therefore resets `timeAdded`, unless the client changed that field too.
  */
 function stampTaint({ spec }: DeviceTaintRule, now: string, old: DeviceTaintRule | undefined): void {
   const [taint, before] = [spec?.taint, old?.spec?.taint];

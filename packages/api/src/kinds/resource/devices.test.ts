@@ -1,4 +1,7 @@
-/** Tests the kinds of `resource.k8s.io`: a valid object of each kind, and for each rule the smallest change that violates it. */
+/**
+ * Tests the kinds of `resource.k8s.io`: a valid object of each kind, and for each rule the smallest change
+ * that violates it.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { applyDefaults } from '../../steps/prepare.ts';

@@ -87,7 +87,10 @@ function* validateExactRequest(
   yield* validateEach(request.tolerations, `${path}.tolerations`, check.validateDeviceToleration);
 }
 
-/** Validates CEL device selectors. Callers omit `options` for expressions that are already stored, to avoid compiling them again. */
+/**
+ * Validates CEL device selectors. Callers omit `options` for expressions that are already stored, to avoid
+ * compiling them again.
+ */
 export function validateSelectors(
   selectors: readonly DeviceSelector[] | undefined,
   path: string,

@@ -29,7 +29,10 @@ function* validateResourceClaimTemplate(
   yield* validateDeviceClaim(spec?.spec?.devices, 'spec.spec.devices', options);
 }
 
-/** Validates the template's metadata. Only labels and annotations are allowed, because no other metadata is copied to the claims. */
+/**
+ * Validates the template's metadata. Only labels and annotations are allowed, because no other metadata is
+ * copied to the claims.
+ */
 function* validateTemplateMeta(meta: ResourceClaimTemplate['spec']['metadata'], path: string): Errors {
   const { annotations, labels, ...others } = meta ?? {};
   yield* validateAnnotations(annotations, `${path}.annotations`);

@@ -1,4 +1,7 @@
-/** Converts between `resource.k8s.io/v1` and `v1beta1`, which nests the fields of requests and devices differently. */
+/**
+ * Converts between `resource.k8s.io/v1` and `v1beta1`, which nests the fields of requests and devices
+ * differently.
+ */
 import type { Conversion } from '../../kind-rules.ts';
 import type { KubeObject } from '../../meta.ts';
 
@@ -30,7 +33,10 @@ const deepRequest: Change = (request) => {
 const flatDevice: Change = ({ basic, name }) => ({ name, ...(basic as Fields | undefined) });
 const deepDevice: Change = ({ name, ...basic }) => ({ name, basic });
 
-/** Returns a copy of the object with `change` applied to each item of the list at `path`. If the list is missing, nothing is changed. */
+/**
+ * Returns a copy of the object with `change` applied to each item of the list at `path`. If the list is
+ * missing, nothing is changed.
+ */
 function changed<T extends object>(object: T, path: readonly string[], change: Change): T {
   const [key = '', ...rest] = path;
   const value = (object as Fields)[key];

@@ -7,7 +7,10 @@ import { NONE, withNameAndAge } from '../shared/table.ts';
 
 const CLAIMS_MAX = 4;
 
-/** A PodGroup is a set of pods that are scheduled together. The group is created from a template in a Workload. */
+/**
+ * A PodGroup is a set of pods that are scheduled together. The group is created from a template in a
+ * Workload.
+ */
 export const podGroupRules: KindRules<PodGroup> = {
   statusIgnores: CLIENT_METADATA,
   validate: validatePodGroup,

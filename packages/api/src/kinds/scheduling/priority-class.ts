@@ -34,7 +34,10 @@ const SYSTEM_CLASSES = new Map([
   ['system-cluster-critical', 2_000_000_000],
 ]);
 
-/** Returns the reason why a class cannot have its `system-` name, or undefined if it is one of the built-in classes. */
+/**
+ * Returns the reason why a class cannot have its `system-` name, or undefined if it is one of the built-in
+ * classes.
+ */
 function systemClassProblem({ metadata: { name }, value, globalDefault }: PriorityClass): string | undefined {
   const fixed = SYSTEM_CLASSES.get(name);
   if (fixed === undefined) return `${name} is not a known system priority class`;

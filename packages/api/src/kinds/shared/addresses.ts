@@ -1,6 +1,6 @@
 /**
- * Validates IP addresses and CIDRs. Forms that programs interpret differently, such as `010.0.0.1` and `::ffff:10.0.0.1`, are rejected.
- * Other non-canonical forms are accepted with a warning.
+ * Validates IP addresses and CIDRs. Forms that programs interpret differently, such as `010.0.0.1` and
+ * `::ffff:10.0.0.1`, are rejected. Other non-canonical forms are accepted with a warning.
  */
 import { isIP } from 'node:net';
 import {
@@ -17,7 +17,10 @@ import { type Errors, NONE } from './checks.ts';
 const IP_EXAMPLE = 'must be a valid IP address, (e.g. 10.9.8.7 or 2001:db8::ffff)';
 const CIDR_EXAMPLE = 'must be a valid CIDR value, (e.g. 10.9.8.0/24 or 2001:db8::/64)';
 
-/** Returns 4 or 6, or 0 if the text is not an IP address. Unlike Node's `isIP`, it rejects addresses with a zone, such as `%eth0`. */
+/**
+ * Returns 4 or 6, or 0 if the text is not an IP address. Unlike Node's `isIP`, it rejects addresses with a
+ * zone, such as `%eth0`.
+ */
 export function addressFamily(text: string): number {
   return text.includes('%') ? 0 : isIP(text);
 }
@@ -32,15 +35,18 @@ function withoutZeros(text: string): string {
   return text.includes(':') ? text : text.replace(/(^|[./])0+(?=\d)/g, '$1');
 }
 
-/** Returns the IPv4 part of an IPv4-mapped IPv6 address such as `::ffff:10.0.0.1`, or undefined for any other input. */
+/**
+ * Returns the IPv4 part of an IPv4-mapped IPv6 address such as `::ffff:10.0.0.1`, or undefined for any other
+ * input.
+ */
 function mappedAddress(text: string): bigint | undefined {
   const ip = parseIp(text);
   return ip?.family === 'IPv6' && ip.value >> 32n === 0xffffn ? ip.value & 0xffff_ffffn : undefined;
 }
 
 /**
- * Validates an IP address. The addresses in `known`, which come from the stored object, are always accepted, because they may predate the
- * current rules.
+ * Validates an IP address. The addresses in `known`, which come from the stored object, are always accepted,
+ * because they may predate the current rules.
  */
 export function ipAddress(field: string, value: string | undefined, known?: readonly string[]): Errors {
   const text = value ?? '';

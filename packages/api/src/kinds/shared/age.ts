@@ -1,4 +1,7 @@
-/** Formats ages like kubectl: at most two units, less precise for longer times (`k8s.io/apimachinery/pkg/util/duration`). */
+/**
+ * Formats ages like kubectl: at most two units, less precise for longer times
+ * (`k8s.io/apimachinery/pkg/util/duration`).
+ */
 
 const MINUTE = 60;
 const HOUR = 3600;

@@ -1,6 +1,7 @@
 /**
- * Small checks from which validators are built. Validators are generators that `yield` errors in upstream's order. These checks are plain
- * functions instead, because they run dozens of times for each pod. They return a shared empty list if there is no error.
+ * Small checks from which validators are built. Validators are generators that `yield` errors in upstream's
+ * order. These checks are plain functions instead, because they run dozens of times for each pod. They return
+ * a shared empty list if there is no error.
  */
 import { type FieldError, invalid, notSupported, required, tooLong, tooMany } from '../../field-errors.ts';
 import { percentOf } from '../../helpers/int-or-percent.ts';

@@ -1,4 +1,7 @@
-/** Defaulting and validation for a PersistentVolumeClaim spec, which is also embedded in StatefulSets and ephemeral volumes. */
+/**
+ * Defaulting and validation for a PersistentVolumeClaim spec, which is also embedded in StatefulSets and
+ * ephemeral volumes.
+ */
 import { forbidden, invalid, required } from '../../field-errors.ts';
 import type { PersistentVolumeClaimSpec, TypedLocalObjectReference } from '../../generated/types.ts';
 import { dnsLabel, dnsSubdomain, type Errors, optionalOneOf } from './checks.ts';
@@ -23,8 +26,8 @@ export function* validateAccessModes(modes: readonly string[], path: string): Er
 }
 
 /**
- * Validates a PersistentVolumeClaim spec. The data source's API group is only checked if `isNew` is true, because older versions accepted
- * any value.
+ * Validates a PersistentVolumeClaim spec. The data source's API group is only checked if `isNew` is true,
+ * because older versions accepted any value.
  */
 export function* validateClaimSpec(spec: PersistentVolumeClaimSpec, path: string, isNew = true): Errors {
   const { accessModes = [], dataSource, dataSourceRef, volumeAttributesClassName } = spec;

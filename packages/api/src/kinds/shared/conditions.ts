@@ -34,7 +34,10 @@ function* validateDetails(condition: Condition, path: string): Errors {
   yield* atMostBytes(`${path}.message`, message ?? '', MESSAGE_BYTES_MAX);
 }
 
-/** Like `validateConditions`, but with the messages that PodCertificateRequests use for missing fields and duplicate types. */
+/**
+ * Like `validateConditions`, but with the messages that PodCertificateRequests use for missing fields and
+ * duplicate types.
+ */
 export function* validateMetaConditions(conditions: readonly Condition[], field: string): Errors {
   const types = new Set<string>();
   for (const [condition, at] of withPaths(conditions, field)) {

@@ -3,7 +3,10 @@ import type { KubeObject } from '../../meta.ts';
 export const ORPHAN_FINALIZER = 'orphan';
 export const FOREGROUND_FINALIZER = 'foregroundDeletion';
 
-/** Adds or removes the `orphan` and `foregroundDeletion` finalizers, preserving the order of the remaining finalizers. */
+/**
+ * Adds or removes the `orphan` and `foregroundDeletion` finalizers, preserving the order of the remaining
+ * finalizers.
+ */
 export function withPolicy(
   finalizers: readonly string[],
   { orphans, foreground }: { readonly orphans: boolean; readonly foreground: boolean },

@@ -1,4 +1,7 @@
-/** Validates the legacy annotations that hold a list as JSON, such as a pod's tolerations. They have no effect. */
+/**
+ * Validates the legacy annotations that hold a list as JSON, such as a pod's tolerations. They have no
+ * effect.
+ */
 import { attempt } from '@kubelab/component-base';
 import { invalid, ratcheted } from '../../field-errors.ts';
 import type { Taint, Toleration } from '../../generated/types.ts';

@@ -38,7 +38,9 @@ export function* validateLabelSelector(selector: LabelSelector | undefined, path
   }
 }
 
-/** Validates the operators common to label selectors and node selectors: In, NotIn, Exists and DoesNotExist. */
+/**
+ * Validates the operators common to label selectors and node selectors: In, NotIn, Exists and DoesNotExist.
+ */
 export function* validateOperator(operator: string, valueCount: number, path: string): Errors {
   const at = `${path}.values`;
   if (operator === 'In' || operator === 'NotIn') {

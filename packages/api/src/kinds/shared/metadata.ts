@@ -10,7 +10,10 @@ export interface MetaRules {
   readonly namespaced: boolean;
   /** Returns the reasons why a name is invalid. */
   readonly nameErrors: (name: string) => readonly string[];
-  /** Accepts finalizer names without a domain prefix. Custom resources allow such names, and many operators use them. */
+  /**
+   * Accepts finalizer names without a domain prefix. Custom resources allow such names, and many operators
+   * use them.
+   */
   readonly acceptsAnyFinalizer: boolean;
 }
 
@@ -80,8 +83,8 @@ export function* validateFinalizers(finalizers: readonly string[], path: string,
 }
 
 /**
- * Validates a metadata update. The name, namespace, UID and creation timestamp are immutable, and no finalizers may be added to an object
- * that is being deleted.
+ * Validates a metadata update. The name, namespace, UID and creation timestamp are immutable, and no
+ * finalizers may be added to an object that is being deleted.
  */
 export function* validateObjectMetaUpdate(
   meta: ObjectMeta,
@@ -105,7 +108,9 @@ function* addedWhileDeleting(meta: ObjectMeta, old: ObjectMeta): Iterable<FieldE
   yield forbidden('metadata.finalizers', why);
 }
 
-/** Rejects an update without a resourceVersion. Used for resources that do not allow unconditional updates. */
+/**
+ * Rejects an update without a resourceVersion. Used for resources that do not allow unconditional updates.
+ */
 export function* validateResourceVersionGiven(meta: ObjectMeta): Errors {
   if (!meta.resourceVersion) yield invalid('metadata.resourceVersion', 0, 'must be specified for an update');
 }

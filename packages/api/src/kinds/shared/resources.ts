@@ -34,7 +34,10 @@ const STANDARD = new Set([
   'storage',
   ...COUNTED,
 ]);
-/** The resource names that a ResourceQuota may use. `storage` without a prefix is left out, because it is only valid for volumes. */
+/**
+ * The resource names that a ResourceQuota may use. `storage` without a prefix is left out, because it is only
+ * valid for volumes.
+ */
 const QUOTA = new Set([...STANDARD].filter((name) => name !== 'storage'));
 const NANOS_PER_UNIT = 1_000_000_000n;
 
@@ -42,7 +45,10 @@ export const isPageSize = (name: string) => name.startsWith('hugepages-');
 const isHugePages = (name: string) => isPageSize(name) || name.startsWith('requests.hugepages-');
 /** Resources that Kubernetes defines: those without a domain, or in `kubernetes.io`. */
 const isNative = (name: string) => !name.includes('/') || name.includes('kubernetes.io/');
-/** Whether the name is an extended resource, such as `example.com/gpu`. Returns false for quota names that begin with `requests.`. */
+/**
+ * Whether the name is an extended resource, such as `example.com/gpu`. Returns false for quota names that
+ * begin with `requests.`.
+ */
 export const isExtendedResource = (name: string) =>
   !isNative(name) && !name.startsWith('requests.') && qualifiedNameErrors(`requests.${name}`).length === 0;
 /** Whether the resource can be overcommitted, that is, its limit may be above its request. */
@@ -69,14 +75,20 @@ export function* validateContainerResourceName(name: string, path: string): Erro
 
 export const isStandardForQuota = (name: string) => QUOTA.has(name) || isHugePages(name);
 
-/** Validates a resource name in a ResourceQuota. Object counts such as `count/deployments.apps` are allowed for any resource. */
+/**
+ * Validates a resource name in a ResourceQuota. Object counts such as `count/deployments.apps` are allowed
+ * for any resource.
+ */
 export function* validateQuotaName(name: string, path: string): Errors {
   yield* validateResourceName(name, path);
   if (!name.includes('/') && !isStandardForQuota(name))
     yield invalid(path, name, 'must be a standard resource for quota');
 }
 
-/** Validates a resource quantity. It must not be negative, and must be an integer for object counts and extended resources. */
+/**
+ * Validates a resource quantity. It must not be negative, and must be an integer for object counts and
+ * extended resources.
+ */
 export function* validateAmount(name: string, amount: string | number, path: string): Errors {
   if (!isQuantity(amount)) {
     yield invalid(path, amount, 'must be a quantity');
@@ -108,7 +120,10 @@ function* validatePages(name: string, amount: string | number, path: string): Er
   yield* ratcheted([invalid(path, String(amount), `${amount} is not positive integer multiple of ${name}`)]);
 }
 
-/** Validates a container's `resources`: names must be known, amounts must be valid, and no request may exceed its limit. */
+/**
+ * Validates a container's `resources`: names must be known, amounts must be valid, and no request may exceed
+ * its limit.
+ */
 export function* validateRequirements(
   resources: ResourceRequirements | undefined,
   path: string,
@@ -158,8 +173,8 @@ function* validateAgainstLimit(
 }
 
 /**
- * Validates a pod's `spec.resources`. The pod's requests must cover the sum of its containers' requests, and no container's limit may
- * exceed the pod's limit.
+ * Validates a pod's `spec.resources`. The pod's requests must cover the sum of its containers' requests, and
+ * no container's limit may exceed the pod's limit.
  */
 export function* validatePodRequirements(spec: PodSpec, path: string): Errors {
   const { resources } = spec;
@@ -205,7 +220,10 @@ export function* validatePodRequirements(spec: PodSpec, path: string): Errors {
   }
 }
 
-/** Whether any request or limit is not a valid quantity. Such values are reported elsewhere, and cannot be summed. */
+/**
+ * Whether any request or limit is not a valid quantity. Such values are reported elsewhere, and cannot be
+ * summed.
+ */
 export function hasBadAmounts({ containers, initContainers, resources }: PodSpec): boolean {
   const all = [resources, ...[...(containers ?? []), ...(initContainers ?? [])].map((one) => one.resources)];
   return all
@@ -216,8 +234,8 @@ export function hasBadAmounts({ containers, initContainers, resources }: PodSpec
 const NANOS_PER_MILLI = 1_000_000n;
 
 /**
- * Converts all quantities of a resource list to canonical form, rounded up to thousandths (upstream's `SetDefaults_ResourceList`). Invalid
- * quantities stay for validation to report.
+ * Converts all quantities of a resource list to canonical form, rounded up to thousandths (upstream's
+ * `SetDefaults_ResourceList`). Invalid quantities stay for validation to report.
  */
 export function canonicalizeResources(list: Record<string, string | number> | undefined): void {
   if (list === undefined || list === null) return;

@@ -1,4 +1,7 @@
-/** Validates signer names and ClusterTrustBundle names. Used by the `certificates.k8s.io` kinds and by projected volumes. */
+/**
+ * Validates signer names and ClusterTrustBundle names. Used by the `certificates.k8s.io` kinds and by
+ * projected volumes.
+ */
 import { invalid, required, tooLong } from '../../field-errors.ts';
 import { dns1123LabelErrors, dns1123SubdomainErrors } from '../../names.ts';
 import type { Errors } from './checks.ts';
@@ -27,7 +30,10 @@ export function* validateSignerName(field: string, name: string | undefined): Er
   if (name.length > SIGNER_NAME_BYTES_MAX) yield tooLong(field, SIGNER_NAME_BYTES_MAX);
 }
 
-/** Validates the dot-separated labels of a name. Only the first invalid label is reported, to avoid repeating the same messages. */
+/**
+ * Validates the dot-separated labels of a name. Only the first invalid label is reported, to avoid repeating
+ * the same messages.
+ */
 function* validateLabels(field: string, name: string, errorsOf: (label: string) => string[]): Errors {
   for (const label of name.split('.')) {
     const errors = errorsOf(label);
@@ -36,7 +42,10 @@ function* validateLabels(field: string, name: string, errorsOf: (label: string) 
   }
 }
 
-/** Validates the name of a ClusterTrustBundle. If the bundle has a signer, its name must begin with the signer's name. */
+/**
+ * Validates the name of a ClusterTrustBundle. If the bundle has a signer, its name must begin with the
+ * signer's name.
+ */
 export function trustBundleNameErrors(name: string, signer: string | undefined): string[] {
   if (!signer) {
     if (name.includes(':')) return ['ClusterTrustBundle without signer name must not have ":" in its name'];

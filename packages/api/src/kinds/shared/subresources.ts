@@ -8,14 +8,16 @@ export function replaceAll(object: KubeObject, source: object): void {
   Object.assign(object, source);
 }
 
-/** Whether the subresource only reports an object's state. Such subresources never change the desired state. */
+/**
+ * Whether the subresource only reports an object's state. Such subresources never change the desired state.
+ */
 export function isReport(subresource: string | undefined): subresource is 'status' | 'approval' {
   return subresource === 'status' || subresource === 'approval';
 }
 
 /**
- * Discards the client's changes to the metadata. As in upstream, the client is still recorded as the field manager of the fields that it
- * tried to change. To prevent that too, use `statusIgnores`.
+ * Discards the client's changes to the metadata. As in upstream, the client is still recorded as the field
+ * manager of the fields that it tried to change. To prevent that too, use `statusIgnores`.
  */
 export function keepMetadata({ metadata }: KubeObject, old: KubeObject): void {
   for (const field of CLIENT_METADATA) Object.assign(metadata, { [field]: old.metadata[field] });

@@ -47,8 +47,8 @@ export interface TablePrinter<T extends KubeObject> {
 }
 
 /**
- * Parses column definitions such as `Name`, `Desired:integer` and `|IP` (shown only with `-o wide`). The first column contains the object's
- * name.
+ * Parses column definitions such as `Name`, `Desired:integer` and `|IP` (shown only with `-o wide`). The
+ * first column contains the object's name.
  */
 export function columns(...words: string[]): ColumnDefinition[] {
   return words.map((word, index) => {
@@ -93,7 +93,10 @@ export function boolText(value: boolean | undefined): string {
   return value === undefined ? UNSET : value ? 'True' : 'False';
 }
 
-/** Returns the cells of a workload's Containers and Images columns (`-o wide`), each as a comma-separated list. */
+/**
+ * Returns the cells of a workload's Containers and Images columns (`-o wide`), each as a comma-separated
+ * list.
+ */
 export function containerCells(
   spec: { containers?: { name: string; image?: string | undefined }[] } | undefined,
 ): [string, string] {
@@ -114,7 +117,10 @@ export function shortened(values: readonly string[], empty: string): string {
   return values.slice(0, SHOWN_MAX).join(',') + (more > 0 ? ` + ${more} more...` : '');
 }
 
-/** Returns a table printer that fills in the Name and Age columns. `others` returns the cells of the remaining columns. */
+/**
+ * Returns a table printer that fills in the Name and Age columns. `others` returns the cells of the remaining
+ * columns.
+ */
 export function withNameAndAge<T extends KubeObject>(
   words: readonly string[],
   others: (object: T, nowMs: number) => Cell[],

@@ -1,6 +1,6 @@
 /**
- * Defaults and validation of the volume sources that pods and PersistentVolumes share. Most belong to in-tree drivers that Kubernetes has
- * removed, but their fields are still validated.
+ * Defaults and validation of the volume sources that pods and PersistentVolumes share. Most belong to in-tree
+ * drivers that Kubernetes has removed, but their fields are still validated.
  */
 import { isIP } from 'node:net';
 import { invalid, notSupported, required, tooLong } from '../../field-errors.ts';
@@ -37,7 +37,10 @@ export function validateSourceOf<Sources>(
   return source ? (rules[kind]?.(source, `${path}.${kind}`, owner) ?? []) : [];
 }
 
-/** The sources of both pod volumes and PersistentVolumes, in the order in which upstream checks a PersistentVolume. */
+/**
+ * The sources of both pod volumes and PersistentVolumes, in the order in which upstream checks a
+ * PersistentVolume.
+ */
 export const COMMON_SOURCES = {
   hostPath: validateHostPath,
   gcePersistentDisk: validateDisk('pdName'),
@@ -275,8 +278,8 @@ const PERSISTENT_SECRETS = [
 ] as const;
 
 /**
- * Validates a CSI volume source. A PersistentVolume references an existing volume and so needs a `volumeHandle`, whereas an inline volume
- * is created for its pod.
+ * Validates a CSI volume source. A PersistentVolume references an existing volume and so needs a
+ * `volumeHandle`, whereas an inline volume is created for its pod.
  */
 function* validateCsi(source: Source<'csi'>, path: string, owner: SourceOwner): Errors {
   yield* validateCsiDriverName(source.driver, `${path}.driver`);

@@ -8,8 +8,8 @@ export function onCreate<T extends KubeObject>(
 }
 
 /**
- * Wraps `warn` so that it only runs on creation or when the spec changes. Otherwise controllers would receive the warnings on every status
- * update.
+ * Wraps `warn` so that it only runs on creation or when the spec changes. Otherwise controllers would receive
+ * the warnings on every status update.
  */
 export function onNewSpec<T extends KubeObject>(
   warn: (object: T, isNew: boolean) => Iterable<string>,

@@ -1,4 +1,7 @@
-/** Code that the workload kinds share: the pod template and its selector, status counters, table columns, and the scale subresource. */
+/**
+ * Code that the workload kinds share: the pod template and its selector, status counters, table columns, and
+ * the scale subresource.
+ */
 import { type FieldError, forbidden, invalid, notSupported, required } from '../../field-errors.ts';
 import type {
   Deployment,
@@ -66,7 +69,10 @@ function hasErrors(selector: LabelSelector): boolean {
   return [...validateLabelSelector(selector, '')].length > 0;
 }
 
-/** Checks that there is a selector, and that it is not empty. `kind` is in lower case. Returns whether the selector is usable. */
+/**
+ * Checks that there is a selector, and that it is not empty. `kind` is in lower case. Returns whether the
+ * selector is usable.
+ */
 export function* validateWorkloadSelector(
   selector: LabelSelector | undefined,
   kind: string,
@@ -83,8 +89,8 @@ export function* validateWorkloadSelector(
 }
 
 /**
- * Validates the selector and pod template of a Deployment or ReplicaSet. As in upstream, the selector error says "deployment" for both. The
- * template is skipped if the selector is invalid.
+ * Validates the selector and pod template of a Deployment or ReplicaSet. As in upstream, the selector error
+ * says "deployment" for both. The template is skipped if the selector is invalid.
  */
 export function* validateReplicaTemplate({ selector, template }: ReplicaSet['spec']): Errors {
   const isUsable = yield* validateWorkloadSelector(selector, 'deployment', 'spec.selector');
@@ -152,7 +158,10 @@ export function* availableAreReady(
 
 type WithCollisions = { readonly collisionCount?: number | undefined } | undefined;
 
-/** Checks that `status.collisionCount` does not decrease. Revision names are derived from it, so a lower count would reuse old names. */
+/**
+ * Checks that `status.collisionCount` does not decrease. Revision names are derived from it, so a lower count
+ * would reuse old names.
+ */
 export function* collisionCountKept(status: WithCollisions, old: WithCollisions): Errors {
   if (old?.collisionCount === undefined) return;
   const count = status?.collisionCount;

@@ -40,7 +40,8 @@ function* validateVolumeAttachment(attachment: VolumeAttachment, old?: VolumeAtt
     if (code < 0 && code !== old?.status?.[field]?.errorCode)
       yield invalid(`status.${field}.errorCode`, code, 'must be between 0 and 2147483647, inclusive');
     if (Buffer.byteLength(status?.[field]?.message ?? '') > ERROR_BYTES_MAX)
-      // As in upstream, the error message states the size limit for metadata, although this field has a different limit.
+      // As in upstream, the error message states the size limit for metadata, although this field has a
+      // different limit.
       yield tooLong(`status.${field}.message`, METADATA_BYTES_MAX);
   }
   if (old !== undefined) {

@@ -22,14 +22,17 @@ export function isCanary(annotations: Annotations): boolean {
 }
 
 /**
- * Reports whether the annotations enable regular expressions, through `use-regex` or a `rewrite-target` that differs from `path`. As in
- * ingress-nginx, this affects all paths of the host.
+ * Reports whether the annotations enable regular expressions, through `use-regex` or a `rewrite-target` that
+ * differs from `path`. As in ingress-nginx, this affects all paths of the host.
  */
 export function usesRegex(annotations: Annotations, path: string): boolean {
   return flag(annotations, 'use-regex') === true || (value(annotations, 'rewrite-target') ?? path) !== path;
 }
 
-/** Compiles a path's regular expression. Returns undefined if it is invalid, in which case the rule matches nothing. */
+/**
+ * Compiles a path's regular expression. Returns undefined if it is invalid, in which case the rule matches
+ * nothing.
+ */
 export function pathPattern(text: string, flags: string): RegExp | undefined {
   return attempt(() => new RegExp(text, flags));
 }

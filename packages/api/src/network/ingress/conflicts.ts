@@ -39,7 +39,10 @@ export function conflictsAmong(ingresses: readonly AnyIngress[]): Conflict[] {
   );
 }
 
-/** In ingress-nginx, only an Ingress without rules serves the hosts that no rule names. It also owns their path `/`. */
+/**
+ * In ingress-nginx, only an Ingress without rules serves the hosts that no rule names. It also owns their
+ * path `/`.
+ */
 export function isCatchAll(ingress: AnyIngress): boolean {
   const { rules = [], defaultBackend } = ingress.spec;
   const isMain = !isCanary(ingress.metadata.annotations ?? {});
@@ -66,8 +69,8 @@ function rulesOf(ingress: AnyIngress, regexHosts: ReadonlySet<string>): string[]
 }
 
 /**
- * Collects the host-wide settings. When one Ingress enables such a setting, it also affects the paths that other Ingresses define on that
- * host.
+ * Collects the host-wide settings. When one Ingress enables such a setting, it also affects the paths that
+ * other Ingresses define on that host.
  */
 export function hostSettings(ingresses: readonly AnyIngress[]) {
   const regexHosts = new Set<string>();

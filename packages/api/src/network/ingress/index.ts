@@ -1,4 +1,6 @@
-/** What the built-in ingress controller makes of an Ingress. The controller and `why` both use these rules. */
+/**
+ * What the built-in ingress controller makes of an Ingress. The controller and `why` both use these rules.
+ */
 export * from './annotations.ts';
 export * from './class.ts';
 export * from './conflicts.ts';

@@ -71,7 +71,10 @@ export function withoutIgnored(ingress: AnyIngress): AnyIngress {
   return { ...ingress, metadata: { ...ingress.metadata, annotations: Object.fromEntries(kept) } };
 }
 
-/** Says why an Ingress of the class `nginx` is not served: ingress-nginx rejects it, or kubelab cannot imitate it. */
+/**
+ * Says why an Ingress of the class `nginx` is not served: ingress-nginx rejects it, or kubelab cannot imitate
+ * it.
+ */
 export function rejectionsOf(ingress: AnyIngress): string[] {
   if (!isNginx(ingress)) return [];
   const { annotations = {} } = ingress.metadata;

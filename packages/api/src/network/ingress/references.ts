@@ -1,4 +1,6 @@
-/** Reads the Secret with passwords and the ConfigMap with headers that the annotations of an Ingress refer to. */
+/**
+ * Reads the Secret with passwords and the ConfigMap with headers that the annotations of an Ingress refer to.
+ */
 import type { ConfigMap, Secret } from '../../generated/kinds.ts';
 import type { DeepReadonly } from '../../helpers/deep-readonly.ts';
 import { value } from './annotations.ts';

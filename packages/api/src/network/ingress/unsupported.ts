@@ -15,8 +15,8 @@ export interface Unsupported {
   readonly name: string;
   readonly problem: string;
   /**
-   * Which requests are blocked because this annotation is unsupported: none, those for the paths of its Ingress, or all requests for the
-   * hosts of its Ingress.
+   * Which requests are blocked because this annotation is unsupported: none, those for the paths of its
+   * Ingress, or all requests for the hosts of its Ingress.
    */
   readonly closes: 'nothing' | 'paths' | 'hosts';
 }
@@ -78,7 +78,10 @@ const ACCESS = new Map([
   ...each('limit-rps limit-rpm limit-connections limit-burst-multiplier', isNumber),
 ]);
 
-/** The annotation prefixes of ingress controllers. Annotations of other tools, such as cert-manager's, are ignored. */
+/**
+ * The annotation prefixes of ingress controllers. Annotations of other tools, such as cert-manager's, are
+ * ignored.
+ */
 const CONTROLLERS =
   /^(?:(?:[^/]+\.)?(?:ingress\.kubernetes\.io|nginx\.(?:org|com)|haproxy\.(?:org|com)|konghq\.com)|haproxy-ingress\.github\.io)\//;
 /** Matches the names of settings that can restrict access or verify the backend's identity. */

@@ -30,8 +30,8 @@ const MODES = ['enforce', 'audit', 'warn'] as const;
 const PODS_TO_CHECK_MAX = 3000;
 
 /**
- * Enforces the Pod Security Standards set by the namespace's labels. Rejects violating pods, and warns about workloads that would create
- * such pods.
+ * Enforces the Pod Security Standards set by the namespace's labels. Rejects violating pods, and warns about
+ * workloads that would create such pods.
  */
 export function podSecurity(
   lookup: Lookup,
@@ -77,7 +77,9 @@ function isExempted(attributes: Attributes, spec: Pod['spec'], { defaults, metri
   return true;
 }
 
-/** When a namespace's enforced level becomes stricter, warns about existing pods that violate the new level. */
+/**
+ * When a namespace's enforced level becomes stricter, warns about existing pods that violate the new level.
+ */
 function checkNamespace(attributes: Attributes, settings: Settings): void {
   const { object, old, name, warn } = attributes;
   const now = policyOf(object?.metadata.labels, settings.defaults?.labels);
@@ -138,8 +140,8 @@ function existingViolations(pods: readonly Pod[], namespace: string, level: Leve
 }
 
 /**
- * Moves one pod per controller to the front of the list, so that it is checked even if there are too many pods to check them all. One pod
- * per controller is enough, because a controller's pods are similar.
+ * Moves one pod per controller to the front of the list, so that it is checked even if there are too many
+ * pods to check them all. One pod per controller is enough, because a controller's pods are similar.
  */
 function firstOfEach(pods: readonly Pod[]): Pod[] {
   const seen = new Set<string>();
@@ -223,8 +225,8 @@ function report(
 }
 
 /**
- * Returns whether an update adds or changes a container image. Only images are compared, because almost nothing else in a running pod can
- * change.
+ * Returns whether an update adds or changes a container image. Only images are compared, because almost
+ * nothing else in a running pod can change.
  */
 function hasNewImages({ spec }: Pod, { spec: before }: Pod): boolean {
   return (['containers', 'initContainers', 'ephemeralContainers'] as const).some((list) => {

@@ -21,7 +21,10 @@ export interface Check {
   readonly since: number;
   /** The less strict check that this one replaces. */
   readonly replaces?: string;
-  /** Checks the pod against the rules of Kubernetes 1.`minor`. The version is needed because the rules differ between releases. */
+  /**
+   * Checks the pod against the rules of Kubernetes 1.`minor`. The version is needed because the rules differ
+   * between releases.
+   */
   violation(pod: PodLike, minor: number): Violation | undefined;
 }
 
@@ -62,7 +65,10 @@ export function sortedSet(texts: readonly string[]): string[] {
 
 type AnyContext = NonNullable<PodSpec['securityContext'] | Container['securityContext']>;
 
-/** Names the parts of a pod whose security context matches the predicate, for error messages: `pod`, `containers "a", "b"`, or both. */
+/**
+ * Names the parts of a pod whose security context matches the predicate, for error messages: `pod`,
+ * `containers "a", "b"`, or both.
+ */
 export function settersOf(pod: PodLike, isMeant: (context: AnyContext) => boolean): string[] {
   const names = containersWith(pod, isMeant);
   const ofPod = isMeant(pod.spec.securityContext ?? {}) ? ['pod'] : [];
@@ -74,8 +80,8 @@ export function contextsOf(pod: PodLike): AnyContext[] {
 }
 
 /**
- * Finds security contexts whose profile type is neither RuntimeDefault nor Localhost. Returns where they are (the pod or its containers)
- * and the types that they set.
+ * Finds security contexts whose profile type is neither RuntimeDefault nor Localhost. Returns where they are
+ * (the pod or its containers) and the types that they set.
  */
 export function forbiddenProfiles(pod: PodLike, field: 'appArmorProfile' | 'seccompProfile') {
   const isBad = ({ [field]: profile }: AnyContext) =>
@@ -85,14 +91,17 @@ export function forbiddenProfiles(pod: PodLike, field: 'appArmorProfile' | 'secc
 }
 
 /**
- * Returns whether the pod counts as a Windows pod. Such pods are exempt from the capability, seccomp and set-user-ID checks, because
- * Windows lacks those features.
+ * Returns whether the pod counts as a Windows pod. Such pods are exempt from the capability, seccomp and
+ * set-user-ID checks, because Windows lacks those features.
  */
 export function isWindows({ spec }: PodLike, minor: number): boolean {
   return minor >= 25 && spec.os?.name === 'windows';
 }
 
-/** Returns whether checks may be relaxed because the pod runs in a user namespace, where root has no privileges on the node. */
+/**
+ * Returns whether checks may be relaxed because the pod runs in a user namespace, where root has no
+ * privileges on the node.
+ */
 export function isInUserNamespace({ spec }: PodLike, minor: number): boolean {
   return minor >= 35 && spec.hostUsers === false;
 }

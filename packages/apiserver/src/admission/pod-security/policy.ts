@@ -5,8 +5,8 @@ const LEVELS = ['privileged', 'baseline', 'restricted'] as const;
 export type Level = (typeof LEVELS)[number];
 
 /**
- * The level and version that a namespace requires in one mode. `minor` is the Kubernetes minor version, or `latest` for the server's
- * version.
+ * The level and version that a namespace requires in one mode. `minor` is the Kubernetes minor version, or
+ * `latest` for the server's version.
  */
 export interface LevelVersion {
   readonly level: Level;
@@ -23,7 +23,9 @@ const LABEL_PREFIX = 'pod-security.kubernetes.io/';
 const PRIVILEGED: LevelVersion = { level: 'privileged', minor: 'latest' };
 type Labels = Readonly<Record<string, string>>;
 
-/** Settings from `--admission-control-config-file`: defaults for namespaces without labels, and exemptions. */
+/**
+ * Settings from `--admission-control-config-file`: defaults for namespaces without labels, and exemptions.
+ */
 export interface PodSecurityDefaults {
   /** The default levels and versions, in the same format as a namespace's Pod Security labels. */
   readonly labels: Labels;
@@ -35,8 +37,8 @@ export interface PodSecurityDefaults {
 }
 
 /**
- * Reads the Pod Security policy from a namespace's labels. Invalid labels are returned in `errors`. An invalid level counts as `restricted`
- * for `enforce`, and as `privileged` for `audit` and `warn`.
+ * Reads the Pod Security policy from a namespace's labels. Invalid labels are returned in `errors`. An
+ * invalid level counts as `restricted` for `enforce`, and as `privileged` for `audit` and `warn`.
  */
 export function policyOf(
   labels: Labels | undefined,
@@ -49,7 +51,8 @@ export function policyOf(
   const enforce = read('enforce', 'restricted');
   const audit = read('audit', 'privileged');
   let warn = read('warn', 'privileged');
-  // `warn` defaults to the `enforce` level, so that users are warned about workloads whose pods would be rejected.
+  // `warn` defaults to the `enforce` level, so that users are warned about workloads whose pods would be
+  // rejected.
   const isValid = LEVELS.some((level) => level === labels?.[`${LABEL_PREFIX}enforce`]);
   if (
     labels?.[`${LABEL_PREFIX}warn`] === undefined &&

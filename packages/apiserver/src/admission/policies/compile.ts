@@ -25,8 +25,8 @@ export const compiledValidation = oncePer((policy: ValidatingAdmissionPolicy): C
     ...common(environment, scope.hasParams, policy),
     validations: (spec?.validations ?? []).map(({ expression, messageExpression }) => ({
       program: environment.compile(expression),
-      // Allow `authorizer` in a message expression here. Validation rejects it, but policies stored by earlier kubelab versions may still
-      // use it.
+      // Allow `authorizer` in a message expression here. Validation rejects it, but policies stored by
+      // earlier kubelab versions may still use it.
       message: messageExpression ? environment.compile(messageExpression) : undefined,
     })),
     annotations: (spec?.auditAnnotations ?? []).map(({ key, valueExpression }) => ({

@@ -18,8 +18,8 @@ import {
 } from './validate.ts';
 
 /**
- * Validates webhook configurations and admission policies as upstream does. This is separate from the validation of other kinds, because it
- * has to compile CEL expressions.
+ * Validates webhook configurations and admission policies as upstream does. This is separate from the
+ * validation of other kinds, because it has to compile CEL expressions.
  */
 export const admissionConfiguration: AdmissionPlugin = {
   name: 'AdmissionConfiguration',
@@ -29,7 +29,8 @@ export const admissionConfiguration: AdmissionPlugin = {
       return;
     if (operation !== 'CREATE' && operation !== 'UPDATE') return;
     const found = problemsOf(resource.resource, object);
-    // An update is accepted if it has the same errors as the stored object, so that other fields can still be changed.
+    // An update is accepted if it has the same errors as the stored object, so that other fields can still be
+    // changed.
     const isKept = old !== undefined && semanticEqual(problemsOf(resource.resource, old), found);
     if (found.length > 0 && !isKept) throw errors.invalid(resource, shownName(attributes), found);
   },

@@ -32,7 +32,10 @@ export interface Invocation<P, B> {
   readonly binding: B;
   /** The version of the resource that the policy matched. */
   readonly resource: ServedResource;
-  /** The parameter objects. The policy is evaluated once for each, or once with `undefined` if it has no parameters. */
+  /**
+   * The parameter objects. The policy is evaluated once for each, or once with `undefined` if it has no
+   * parameters.
+   */
   readonly params: readonly (KubeObject | undefined)[];
 }
 
@@ -42,7 +45,10 @@ export interface Misconfigured<P, B> {
   readonly problem: string;
 }
 
-/** Returns the policies that apply to this write, ordered by name. Misconfigured policies are returned separately, in `wrong`. */
+/**
+ * Returns the policies that apply to this write, ordered by name. Misconfigured policies are returned
+ * separately, in `wrong`.
+ */
 export async function invocationsFor<P extends Policy, B extends Binding>(
   attributes: Attributes,
   policies: readonly P[],
@@ -89,7 +95,8 @@ export async function invocationsFor<P extends Policy, B extends Binding>(
 }
 
 /**
- * Returns the resource version that the rules match, if any. A binding without resource rules matches everything that its policy matches.
+ * Returns the resource version that the rules match, if any. A binding without resource rules matches
+ * everything that its policy matches.
  */
 async function versionMatched(
   attributes: Attributes,

@@ -57,7 +57,10 @@ export function mutatingPolicies(deps: PolicyDeps): AdmissionPlugin {
   };
 }
 
-/** A failure of a policy. The `reason` of the first failure becomes `reason` in the Status that the client receives. */
+/**
+ * A failure of a policy. The `reason` of the first failure becomes `reason` in the Status that the client
+ * receives.
+ */
 type Failure = Misconfigured<Policy, Binding> & { readonly reason?: 'Invalid' };
 
 interface Run {
@@ -96,7 +99,8 @@ async function mutate(
   const who = { policy: policy.metadata.name, binding: binding.metadata.name };
   for (const { patchType, program } of compiled.mutations) {
     try {
-      // Convert the object again for each mutation, so that each one sees the changes of the previous mutation.
+      // Convert the object again for each mutation, so that each one sees the changes of the previous
+      // mutation.
       const view = await viewAs(attributes, resource);
       const { object } = view;
       if (object === undefined) break;
@@ -121,8 +125,8 @@ async function mutate(
 }
 
 /**
- * Applies a JSON patch. If a `test` operation fails, the patch does not apply to this object, so the object is returned unchanged instead
- * of raising an error.
+ * Applies a JSON patch. If a `test` operation fails, the patch does not apply to this object, so the object
+ * is returned unchanged instead of raising an error.
  */
 function patchedBy(_view: Attributes, object: KubeObject, patch: unknown): KubeObject {
   let patched: KubeObject;
@@ -145,14 +149,17 @@ function patchedBy(_view: Attributes, object: KubeObject, patch: unknown): KubeO
   return patched;
 }
 
-/** Merges an apply configuration into the object as server-side apply does: map lists are merged by key, and set lists by value. */
+/**
+ * Merges an apply configuration into the object as server-side apply does: map lists are merged by key, and
+ * set lists by value.
+ */
 function applied({ resource }: Attributes, object: KubeObject, configuration: unknown): KubeObject {
   const { apiVersion, kind, metadata } = object;
   const { managedFields, ...own } = metadata;
   const wanted = configuration as { metadata?: object };
   const { unknown } = conformObject(resource, { ...wanted, apiVersion, kind });
-  // Only reject unknown fields if the object has the resource's own kind. They were checked against that kind's schema, which does not
-  // apply to a Scale.
+  // Only reject unknown fields if the object has the resource's own kind. They were checked against that
+  // kind's schema, which does not apply to a Scale.
   if (unknown.length > 0 && kind === resource.kind)
     throw new Error(`invalid ApplyConfiguration: ${unknown.join(', ')}`);
   // Reject changes to atomic values, because replacing one would silently discard its existing contents.
@@ -170,8 +177,8 @@ function applied({ resource }: Attributes, object: KubeObject, configuration: un
 }
 
 /**
- * Rejects the request if a policy has failed, unless that policy has `failurePolicy: Ignore`. The first failure becomes the error message,
- * and all failures are listed as causes.
+ * Rejects the request if a policy has failed, unless that policy has `failurePolicy: Ignore`. The first
+ * failure becomes the error message, and all failures are listed as causes.
  */
 function refuse(attributes: Attributes, failures: readonly Failure[]): void {
   const counted = failures.filter(({ policy }) => policy.spec?.failurePolicy !== 'Ignore');

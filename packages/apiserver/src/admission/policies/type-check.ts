@@ -27,7 +27,10 @@ import { environmentOf, type ExpressionScope } from '../expressions.ts';
 const KINDS_MAX = 10;
 const POLICIES = 'validatingadmissionpolicies.admissionregistration.k8s.io';
 
-/** Sets the status of a ValidatingAdmissionPolicy when it is written. In upstream, a controller does this afterwards. */
+/**
+ * Sets the status of a ValidatingAdmissionPolicy when it is written. In upstream, a controller does this
+ * afterwards.
+ */
 export function policyTypeChecking({ objects, served }: Storage): AdmissionPlugin {
   async function check(policy: ValidatingAdmissionPolicy): Promise<void> {
     // Sync the cache first, because a CRD may have just been created through another API server.
@@ -48,7 +51,10 @@ export function policyTypeChecking({ objects, served }: Storage): AdmissionPlugi
   };
 }
 
-/** Type-checks the policy's expressions against each kind that its rules name explicitly. Wildcards are skipped. */
+/**
+ * Type-checks the policy's expressions against each kind that its rules name explicitly. Wildcards are
+ * skipped.
+ */
 function typeWarnings(
   { spec }: ValidatingAdmissionPolicy,
   served: readonly ServedResource[],

@@ -107,8 +107,8 @@ export function* conditionErrors(
 }
 
 /**
- * Checks that the expression compiles and, if `types` is given, that its result has exactly one of those types. A field of `object` has the
- * type `dyn`, so it is not enough on its own.
+ * Checks that the expression compiles and, if `types` is given, that its result has exactly one of those
+ * types. A field of `object` has the type `dyn`, so it is not enough on its own.
  */
 export function* expressionErrors(
   environment: Environment,

@@ -157,8 +157,8 @@ function* operationErrors(match: Spec['matchConstraints'], at: string): Errors {
 }
 
 /**
- * Validates the variables and adds them to the scope. Variables whose expression is invalid are omitted, so that each mistake is reported
- * only once.
+ * Validates the variables and adds them to the scope. Variables whose expression is invalid are omitted, so
+ * that each mistake is reported only once.
  */
 function withVariables(
   scope: ExpressionScope,

@@ -153,7 +153,10 @@ class PolicyResults {
     this.#attributes.annotate('validation.policy.admission.k8s.io/validation_failure', details);
   }
 
-  /** Evaluates a `messageExpression`. Returns an empty string if evaluation fails or the result is not a single short line. */
+  /**
+   * Evaluates a `messageExpression`. Returns an empty string if evaluation fails or the result is not a
+   * single short line.
+   */
   async #messageOf(
     program: Program | undefined,
     variables: Variables,

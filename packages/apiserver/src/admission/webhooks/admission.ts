@@ -28,7 +28,10 @@ export interface WebhookDeps extends MatchingDeps {
   readonly admissionMetrics: AdmissionMetrics;
 }
 
-/** Calls the mutating webhooks in sequence. Each webhook receives the object as modified by the previous webhooks. */
+/**
+ * Calls the mutating webhooks in sequence. Each webhook receives the object as modified by the previous
+ * webhooks.
+ */
 export function mutatingWebhooks(deps: WebhookDeps): AdmissionPlugin {
   const { lookup } = deps;
   return {
@@ -51,7 +54,10 @@ export function mutatingWebhooks(deps: WebhookDeps): AdmissionPlugin {
   };
 }
 
-/** Calls one mutating webhook and returns whether it changed the object. `place` identifies the call in the audit event. */
+/**
+ * Calls one mutating webhook and returns whether it changed the object. `place` identifies the call in the
+ * audit event.
+ */
 async function mutate(
   hook: Hook,
   attributes: Attributes,
@@ -85,8 +91,8 @@ async function applyPatch(name: string, attributes: Attributes, patch: readonly 
   try {
     patched = jsonPatch(object, patch);
   } catch (error) {
-    // Report the underlying cause, because the webhook's author needs it. The error from `jsonPatch` is meant for PATCH responses and hides
-    // the cause.
+    // Report the underlying cause, because the webhook's author needs it. The error from `jsonPatch` is meant
+    // for PATCH responses and hides the cause.
     const { cause = error } = error as Error;
     throw errors.internalError(errorMessage(cause));
   }

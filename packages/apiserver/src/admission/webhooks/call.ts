@@ -11,7 +11,10 @@ import { decodingProblem, reviewOf, reviewVersion, verified } from './review.ts'
 const TIMEOUT_SECONDS = 10;
 const CODE_MAX = 999;
 
-/** The webhook call failed or returned an invalid response. The failure policy decides what happens next. `code` is for the metrics. */
+/**
+ * The webhook call failed or returned an invalid response. The failure policy decides what happens next.
+ * `code` is for the metrics.
+ */
 export class CallError extends Error {
   readonly code: number;
 
@@ -32,8 +35,8 @@ export class Denial extends Error {
 }
 
 /**
- * Calls a webhook and, if it is a mutating webhook, returns its JSON patch. Throws CallError or Denial, or an ApiError if the API server
- * itself rejects the write.
+ * Calls a webhook and, if it is a mutating webhook, returns its JSON patch. Throws CallError or Denial, or an
+ * ApiError if the API server itself rejects the write.
  */
 export async function callWebhook(
   webhook: AnyWebhook,
@@ -88,7 +91,8 @@ function decodedPatch(name: string, text: string): readonly unknown[] {
   try {
     const patch = parseExactJson(Buffer.from(text, 'base64').toString());
     if (Array.isArray(patch)) return patch;
-    // Treat null as an empty patch. Go webhooks send null when there is nothing to change, because Go encodes a nil slice that way.
+    // Treat null as an empty patch. Go webhooks send null when there is nothing to change, because Go encodes
+    // a nil slice that way.
     if (patch === null) return [];
   } catch (error) {
     why = errorMessage(error);

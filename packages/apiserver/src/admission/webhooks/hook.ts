@@ -32,8 +32,9 @@ export function hooksOf(configurations: readonly Configuration[]): Hook[] {
 const conditionsOf = oncePer((webhook: AnyWebhook) => compileAll(environmentOf({}), webhook.matchConditions));
 
 /**
- * Returns the request, converted to the API version that the webhook's rules match. Returns undefined if the webhook does not apply. If the
- * match conditions cannot be evaluated, throws 403, except with `failurePolicy: Ignore`.
+ * Returns the request, converted to the API version that the webhook's rules match. Returns undefined if the
+ * webhook does not apply. If the match conditions cannot be evaluated, throws 403, except with
+ * `failurePolicy: Ignore`.
  */
 export async function matchingView(
   { webhook }: Hook,

@@ -33,8 +33,8 @@ export function reviewOf(attributes: Attributes, version: string, uid: string): 
 }
 
 /**
- * Checks the field types of a webhook's response, and returns the message that Go's JSON decoder would give for a wrong one. Without this
- * check, a malformed response would count as a denial.
+ * Checks the field types of a webhook's response, and returns the message that Go's JSON decoder would give
+ * for a wrong one. Without this check, a malformed response would count as a denial.
  */
 export function decodingProblem(answer: unknown): string | undefined {
   if (typeOf(answer) !== 'object' && answer !== null) return mismatch(answer, 'value', 'v1.AdmissionReview');
@@ -86,7 +86,8 @@ export function verified(
   type Review = { kind?: string; apiVersion?: string; response?: ReviewResponse | null };
   const { kind = '', apiVersion = '', response } = (answer ?? {}) as Review;
   if (response === undefined || response === null) return 'webhook response was absent';
-  // A v1beta1 response is not checked further. If it comes from a validating webhook, any patch in it is ignored.
+  // A v1beta1 response is not checked further. If it comes from a validating webhook, any patch in it is
+  // ignored.
   if (version === 'v1beta1') {
     const patch = isMutating ? response.patch : undefined;
     return { ...response, patch: patch || '', patchType: 'JSONPatch' };

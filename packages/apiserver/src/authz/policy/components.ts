@@ -8,7 +8,8 @@ const leases = (name: string) => [
 
 /** Roles of kubelab's own processes, with the names of their upstream counterparts. */
 export const componentRoles: readonly BootstrapRole[] = [
-  // This role is not bound to any user. The node authorizer grants each kubelet these permissions instead, but only for its own node.
+  // This role is not bound to any user. The node authorizer grants each kubelet these permissions instead,
+  // but only for its own node.
   { name: 'system:node', rules: NODE_RULES },
   {
     name: 'system:kube-scheduler',
@@ -75,7 +76,8 @@ export const componentRoles: readonly BootstrapRole[] = [
     subjects: [user('system:kube-proxy')],
   },
   {
-    // In upstream, the network add-on brings its own role for reading NetworkPolicies. In kubelab, kube-proxy reads them.
+    // In upstream, the network add-on brings its own role for reading NetworkPolicies. In kubelab, kube-proxy
+    // reads them.
     name: 'kubelab:network-policies',
     rules: [
       allow('list watch').of('networking.k8s.io', 'networkpolicies'),
@@ -90,7 +92,8 @@ export const componentRoles: readonly BootstrapRole[] = [
     subjects: [user('system:kube-proxy')],
   },
   {
-    // Kubelets may not set role labels on their own Node, so the lab's supervisor needs permission to patch Nodes.
+    // Kubelets may not set role labels on their own Node, so the lab's supervisor needs permission to patch
+    // Nodes.
     name: 'kubelab:node-roles',
     rules: [allow('get list watch patch').of('', 'nodes')],
     subjects: [user('kubelab:members')],
@@ -144,7 +147,8 @@ export const componentRoles: readonly BootstrapRole[] = [
     rules: [allow('list watch').of('', 'endpoints services'), events],
     subjects: [user('system:kube-dns'), serviceAccount('kube-system', 'kube-dns')],
   },
-  // kubeadm creates this role. The subjects are the DNS servers on the lab's nodes, on joined nodes and in pods.
+  // kubeadm creates this role. The subjects are the DNS servers on the lab's nodes, on joined nodes and in
+  // pods.
   {
     name: 'system:coredns',
     rules: [
@@ -157,7 +161,8 @@ export const componentRoles: readonly BootstrapRole[] = [
       serviceAccount('kube-system', 'coredns'),
     ],
   },
-  // The permissions that the API servers need when they call kubelets. The kubelets check them with a SubjectAccessReview.
+  // The permissions that the API servers need when they call kubelets. The kubelets check them with a
+  // SubjectAccessReview.
   {
     name: 'system:kubelet-api-admin',
     rules: [
@@ -201,8 +206,8 @@ export const componentRoles: readonly BootstrapRole[] = [
   },
   approver('kube-apiserver-client'),
   approver('kube-apiserver-client-kubelet'),
-  // The controller manager needs this role for `--approve-kubelet-serving-certificates`. With that flag, it approves a certificate request
-  // only if all requested addresses belong to the node.
+  // The controller manager needs this role for `--approve-kubelet-serving-certificates`. With that flag, it
+  // approves a certificate request only if all requested addresses belong to the node.
   { ...approver('kubelet-serving'), subjects: [user('system:kube-controller-manager')] },
   approver('legacy-unknown'),
   {

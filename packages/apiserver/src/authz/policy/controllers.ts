@@ -11,23 +11,27 @@ const WITHOUT_EVENTS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * One role for each controller. The rules match upstream's, so kubelab's and upstream's controller managers both work with either API
- * server. Permissions that only kubelab's controllers need are in separate roles.
+ * One role for each controller. The rules match upstream's, so kubelab's and upstream's controller managers
+ * both work with either API server. Permissions that only kubelab's controllers need are in separate roles.
  */
 export const controllerRoles: readonly BootstrapRole[] = [
   ...Object.entries({ ...rulesByController(), ...rulesByOwnController() }).map(([name, rules]) =>
     role(`system:controller:${name}`, name, WITHOUT_EVENTS.has(name) ? rules : [...rules, events]),
   ),
-  // kubelab's volume binder also provisions volumes for the lab's StorageClasses. It annotates a Node to tell that node which volume
-  // directories to remove.
+  // kubelab's volume binder also provisions volumes for the lab's StorageClasses. It annotates a Node to tell
+  // that node which volume directories to remove.
   role('kubelab:volume-folders', 'persistent-volume-binder', [allow('patch').of('', 'nodes')]),
-  // Upstream needs no such role, because it leaves the approval of kubelet serving certificates to administrators.
+  // Upstream needs no such role, because it leaves the approval of kubelet serving certificates to
+  // administrators.
   role('kubelab:serving-certificates', 'certificate-controller', [
     allow('approve').of('certificates.k8s.io', 'signers', 'kubernetes.io/kubelet-serving'),
   ]),
 ];
 
-/** Builds a role that is bound to the controller's service account and to the user `system:kube-controller-manager`. */
+/**
+ * Builds a role that is bound to the controller's service account and to the user
+ * `system:kube-controller-manager`.
+ */
 function role(name: string, account: string, rules: readonly PolicyRule[]): BootstrapRole {
   return {
     name,

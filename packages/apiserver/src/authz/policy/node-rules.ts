@@ -1,12 +1,16 @@
 import type { PolicyRule } from '@kubelab/api';
 import { allow, events, READ } from './rule.ts';
 
-/** The rules of the role `system:node` (upstream: `NodeRules`). The node authorizer limits many of them to a node's own objects. */
+/**
+ * The rules of the role `system:node` (upstream: `NodeRules`). The node authorizer limits many of them to a
+ * node's own objects.
+ */
 export const NODE_RULES: readonly PolicyRule[] = [
   allow('create').of('authentication.k8s.io', 'tokenreviews'),
   allow('create').of('authorization.k8s.io', 'subjectaccessreviews localsubjectaccessreviews'),
   allow(READ).of('', 'services'),
-  // kubelab's kubelet reads all Nodes, because it sets up routes to pods on other nodes. It only writes its own Node.
+  // kubelab's kubelet reads all Nodes, because it sets up routes to pods on other nodes. It only writes its
+  // own Node.
   allow('create get list watch').of('', 'nodes'),
   allow('update patch').of('', 'nodes/status nodes'),
   events,

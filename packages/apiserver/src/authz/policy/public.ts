@@ -1,6 +1,9 @@
 import { allow, type BootstrapRole, group, user } from './rule.ts';
 
-/** Roles for requests that any user may make: reviews of their own identity and permissions, discovery, and health checks. */
+/**
+ * Roles for requests that any user may make: reviews of their own identity and permissions, discovery, and
+ * health checks.
+ */
 export const publicRoles: readonly BootstrapRole[] = [
   {
     name: 'system:basic-user',

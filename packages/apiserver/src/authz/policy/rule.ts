@@ -5,8 +5,8 @@ export interface BootstrapRole {
   readonly name: string;
   readonly rules?: readonly PolicyRule[];
   /**
-   * Set only for aggregated roles, to a name such as `admin`. The role then includes the rules of all roles that have the aggregation label
-   * for that name.
+   * Set only for aggregated roles, to a name such as `admin`. The role then includes the rules of all roles
+   * that have the aggregation label for that name.
    */
   readonly aggregates?: string;
   readonly labels?: Readonly<Record<string, string>>;
@@ -23,7 +23,8 @@ export interface BootstrapNamespaceRole {
 }
 
 /**
- * Builds a rule from a readable form: `allow('get list').of('apps', 'deployments')`. Lists are space-separated, and the core group is ''.
+ * Builds a rule from a readable form: `allow('get list').of('apps', 'deployments')`. Lists are
+ * space-separated, and the core group is ''.
  */
 export function allow(verbs: string) {
   const list = verbs.split(' ');

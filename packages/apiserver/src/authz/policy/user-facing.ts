@@ -2,7 +2,8 @@ import type { PolicyRule } from '@kubelab/api';
 import { allow, type BootstrapRole, READ, WRITE } from './rule.ts';
 
 /**
- * The ClusterRoles cluster-admin, admin, edit and view. The last three aggregate the roles that have the matching `aggregate-to-*` label.
+ * The ClusterRoles cluster-admin, admin, edit and view. The last three aggregate the roles that have the
+ * matching `aggregate-to-*` label.
  */
 export const userFacingRoles: readonly BootstrapRole[] = [
   { name: 'cluster-admin', rules: [allow('*').of('*', '*'), allow('*').paths('*')] },

@@ -8,8 +8,8 @@ const GROUP = 'system:bootstrappers';
 const SHAPE = /^([a-z0-9]{6})\.([a-z0-9]{16})$/;
 
 /**
- * Authenticates bootstrap tokens, which new nodes use to request their first certificate. Each token is stored in kube-system as a Secret
- * named `bootstrap-token-<id>`.
+ * Authenticates bootstrap tokens, which new nodes use to request their first certificate. Each token is
+ * stored in kube-system as a Secret named `bootstrap-token-<id>`.
  */
 export class BootstrapTokens implements TokenAuthenticator {
   readonly #lookup: Lookup;

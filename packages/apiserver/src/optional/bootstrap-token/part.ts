@@ -1,6 +1,7 @@
 /**
- * Bootstrap tokens, which new nodes use to join the cluster. They are stored as Secrets in kube-system, and `bootstrap-token.ts` verifies
- * them. The controller manager's `bootstrap-tokens/` folder has the code that signs with the tokens and deletes expired ones.
+ * Bootstrap tokens, which new nodes use to join the cluster. They are stored as Secrets in kube-system, and
+ * `bootstrap-token.ts` verifies them. The controller manager's `bootstrap-tokens/` folder has the code that
+ * signs with the tokens and deletes expired ones.
  */
 import type { Flags, FlagSpecs } from '@kubelab/component-base';
 import type { OptionalPart } from '../part.ts';

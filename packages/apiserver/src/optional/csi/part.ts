@@ -1,9 +1,9 @@
 /**
- * The API server's support for CSI volumes. When a kubelet mounts a volume, it may pass service account tokens to the driver. The CSIDriver
- * object lists the audiences of those tokens.
+ * The API server's support for CSI volumes. When a kubelet mounts a volume, it may pass service account
+ * tokens to the driver. The CSIDriver object lists the audiences of those tokens.
  *
- * The rest of this feature is in the `optional/csi/` folders of `scheduler`, `controller-manager` and `kubelet`. The kinds are in
- * `api/src/kinds/storage/`.
+ * The rest of this feature is in the `optional/csi/` folders of `scheduler`, `controller-manager` and
+ * `kubelet`. The kinds are in `api/src/kinds/storage/`.
  */
 import { CSIDriver, PersistentVolume, PersistentVolumeClaim, type Pod, type Volume } from '@kubelab/api';
 import type { Lookup } from '../../objects/lookup.ts';

@@ -5,7 +5,9 @@ import { forbiddenStatus } from './access-guard.ts';
 
 const onNode = (...values: string[]) => ({ key: 'metadata.name', operator: 'In', values });
 
-/** Whether a driver's pod on `node-1`, with only the permission for its own node, may write a device's status. */
+/**
+ * Whether a driver's pod on `node-1`, with only the permission for its own node, may write a device's status.
+ */
 async function mayWrite(
   nodeSelectorTerms: object[],
   name = 'system:serviceaccount:default:driver',

@@ -1,6 +1,7 @@
 /**
- * Field-level authorization for devices (upstream: `pkg/registry/resource/utils.go`). It covers two cases: requesting admin access to
- * devices that are in use, and writing to the individual parts of a ResourceClaim's status.
+ * Field-level authorization for devices (upstream: `pkg/registry/resource/utils.go`). It covers two cases:
+ * requesting admin access to devices that are in use, and writing to the individual parts of a
+ * ResourceClaim's status.
  */
 import {
   type AllocatedDeviceStatus,
@@ -29,19 +30,28 @@ const NODE_NAME = 'authentication.kubernetes.io/node-name';
 interface Deps {
   readonly lookup: Lookup;
   readonly authorizer: Authorizer;
-  /** Whether parts of a claim's status require separate permissions (`DRAResourceClaimGranularStatusAuthorization`). */
+  /**
+   * Whether parts of a claim's status require separate permissions
+   * (`DRAResourceClaimGranularStatusAuthorization`).
+   */
   readonly isGranular: boolean;
 }
 
 type Status = NonNullable<ResourceClaim['status']>;
 
-/** Throws an ApiError if a new `resource.k8s.io` object requests admin access that its namespace does not allow. */
+/**
+ * Throws an ApiError if a new `resource.k8s.io` object requests admin access that its namespace does not
+ * allow.
+ */
 export async function checkAdminRequest(attributes: Attributes, deps: Deps): Promise<void> {
   const found = await adminErrors(attributes, adminRequest(requestsOf(attributes)), deps);
   if (found.length > 0) throw errors.invalid(attributes.resource, shownName(attributes), found);
 }
 
-/** Returns the changes to a ResourceClaim's status that the user may not make. The status has not been validated yet. */
+/**
+ * Returns the changes to a ResourceClaim's status that the user may not make. The status has not been
+ * validated yet.
+ */
 export async function forbiddenStatus(attributes: Attributes, deps: Deps): Promise<readonly FieldError[]> {
   const { status: old = {} } = attributes.old as ResourceClaim;
   const { status = {} } = attributes.object as ResourceClaim;
@@ -49,7 +59,10 @@ export async function forbiddenStatus(attributes: Attributes, deps: Deps): Promi
   return deps.isGranular ? [...found, ...(await statusErrors(attributes, status, old, deps))] : found;
 }
 
-/** Returns an error if admin access is requested in a namespace that lacks the admin access label. `path` is the field that requests it. */
+/**
+ * Returns an error if admin access is requested in a namespace that lacks the admin access label. `path` is
+ * the field that requests it.
+ */
 async function adminErrors(
   { namespace }: Attributes,
   path: string | undefined,
@@ -108,7 +121,10 @@ async function statusErrors(
   return found;
 }
 
-/** Authorizes an action on ResourceClaims. Returns the Forbidden message if the action is denied, or undefined if it is allowed. */
+/**
+ * Authorizes an action on ResourceClaims. Returns the Forbidden message if the action is denied, or undefined
+ * if it is allowed.
+ */
 async function refusal(
   { user, resource }: Attributes,
   what: Pick<AccessRequest, 'verb' | 'subresource' | 'namespace' | 'name'>,
@@ -158,7 +174,10 @@ function changedDrivers(
   return [...new Set(changed.map(({ driver }) => driver))].toSorted();
 }
 
-/** Reports whether the claim is allocated on exactly one node and the user is the service account of a pod on that node. */
+/**
+ * Reports whether the claim is allocated on exactly one node and the user is the service account of a pod on
+ * that node.
+ */
 function isSameNode(user: User, { allocation }: Status): boolean {
   const terms = allocation?.nodeSelector?.nodeSelectorTerms ?? [];
   const { matchFields = [], matchExpressions = [] } = terms[0] ?? {};

@@ -1,7 +1,7 @@
 /**
- * The API server's part of dynamic resource allocation (DRA). `access-guard.ts` decides who may write which ResourceClaim fields. The
- * packages `scheduler`, `controller-manager` and `kubelet` implement the rest of DRA, each in its `optional/devices/` folder. The kinds are
- * defined in `api/src/kinds/resource/`.
+ * The API server's part of dynamic resource allocation (DRA). `access-guard.ts` decides who may write which
+ * ResourceClaim fields. The packages `scheduler`, `controller-manager` and `kubelet` implement the rest of
+ * DRA, each in its `optional/devices/` folder. The kinds are defined in `api/src/kinds/resource/`.
  */
 import type { OptionalPart } from '../part.ts';
 

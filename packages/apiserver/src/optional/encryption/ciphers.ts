@@ -1,12 +1,16 @@
 /**
- * The ciphers for stored values, in upstream's formats: `k8s:enc:<provider>:v1:<name of the key>:`, followed by the encrypted value. A
- * store can thus be moved between kubelab and Kubernetes together with its encryption keys.
+ * The ciphers for stored values, in upstream's formats: `k8s:enc:<provider>:v1:<name of the key>:`, followed
+ * by the encrypted value. A store can thus be moved between kubelab and Kubernetes together with its
+ * encryption keys.
  */
 import { createCipheriv, createDecipheriv, randomBytes } from 'node:crypto';
 import { xsalsa20poly1305 } from '@noble/ciphers/salsa.js';
 
 export interface Cipher {
-  /** `context` is the value's etcd key. Some ciphers use it as authenticated data, so that a value cannot be moved to another etcd key. */
+  /**
+   * `context` is the value's etcd key. Some ciphers use it as authenticated data, so that a value cannot be
+   * moved to another etcd key.
+   */
   encrypt(value: Uint8Array, context: string): Uint8Array;
   /** Throws if the encryption key is wrong or the value was changed. */
   decrypt(value: Uint8Array, context: string): Uint8Array;

@@ -5,7 +5,10 @@ import { CIPHERS } from './ciphers.ts';
 import type { KmsSettings } from './kms.ts';
 
 export interface EncryptionRule {
-  /** Resource names or wildcards, such as `secrets`, `deployments.apps`, `*.apps`, `*.` (the core group) or `*.*`. */
+  /**
+   * Resource names or wildcards, such as `secrets`, `deployments.apps`, `*.apps`, `*.` (the core group) or
+   * `*.*`.
+   */
   readonly resources: readonly string[];
   /** The first provider is used for encryption. All of them can be used for decryption. */
   readonly providers: readonly Provider[];
@@ -20,8 +23,8 @@ export type Provider =
     };
 
 /**
- * Parses an EncryptionConfiguration into rules. For each resource, the first matching rule applies. Throws a TypeError that identifies the
- * invalid field.
+ * Parses an EncryptionConfiguration into rules. For each resource, the first matching rule applies. Throws a
+ * TypeError that identifies the invalid field.
  */
 export function parseEncryptionConfig(text: string): EncryptionRule[] {
   const config = recordAt(parseConfig(text), 'the file');

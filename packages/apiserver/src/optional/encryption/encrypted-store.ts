@@ -15,8 +15,8 @@ import type { KmsProvider } from './kms.ts';
 import { UnreadableValueError, type ValueTransformer } from './transformer.ts';
 
 /**
- * A store that provides encryption at rest. It encrypts values on write and decrypts them on read. If a value cannot be decrypted, the read
- * returns the reason for the failure instead of the value.
+ * A store that provides encryption at rest. It encrypts values on write and decrypts them on read. If a value
+ * cannot be decrypted, the read returns the reason for the failure instead of the value.
  */
 export class EncryptedStore implements Store {
   readonly #store: Store;
@@ -43,8 +43,8 @@ export class EncryptedStore implements Store {
   }
 
   /**
-   * Switches to new encryption keys. If the old keys could not decrypt some values, closes the watches so that the cache reloads those
-   * values.
+   * Switches to new encryption keys. If the old keys could not decrypt some values, closes the watches so
+   * that the cache reloads those values.
    */
   useTransformer(transformer: ValueTransformer): void {
     this.#transformer = transformer;
@@ -78,8 +78,8 @@ export class EncryptedStore implements Store {
     const closed: StoreWatchHandlers['onClosed'] = (reason, error) => {
       if (this.#watches.delete(opened)) handlers.onClosed(reason, error);
     };
-    // The most recent delivery that is still pending. Later events wait for it, so that events stay in order while a KMS plugin decrypts
-    // the encryption key for one of them.
+    // The most recent delivery that is still pending. Later events wait for it, so that events stay in order
+    // while a KMS plugin decrypts the encryption key for one of them.
     let waiting: Promise<void> | undefined;
     const inOrder = (deliver: () => void, prepared?: Promise<unknown>): void => {
       if (waiting === undefined && prepared === undefined) return deliver();

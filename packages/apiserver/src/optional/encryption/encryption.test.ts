@@ -43,8 +43,8 @@ for (const type of ['aescbc', 'aesgcm', 'secretbox']) {
     assert.ok(text.startsWith(`k8s:enc:${type}:v1:one:`));
     assert.doesNotMatch(text, /password/);
 
-    // Put a new key first: it is used for writing, while the old key still works for reading. Any write of an object, even without changes,
-    // re-encrypts it with the new key.
+    // Put a new key first: it is used for writing, while the old key still works for reading. Any write of an
+    // object, even without changes, re-encrypts it with the new key.
     const second = await serverWith(memory, [keyed(type, ['two', 'b'], ['one', 'a'])]);
     const read = await second.ask(`GET ${SECRETS}/s`);
     assert.deepEqual(read.json.data, data);

@@ -133,8 +133,8 @@ suite('the kms provider', () => {
     assert.equal((await second.api.ask(`GET ${SECRETS}`)).json.items.length, 3);
     assert.ok(plugin.calls.filter((rpc) => rpc === 'Decrypt').length <= 3, plugin.calls.join());
 
-    // An object that another server wrote arrives through the watch. The receiving server must first ask the KMS plugin to decrypt that
-    // object's encryption key.
+    // An object that another server wrote arrives through the watch. The receiving server must first ask the
+    // KMS plugin to decrypt that object's encryption key.
     const third = await serverWith(memory);
     await third.api.make(SECRETS, { metadata: { name: 'd' }, data: { a: 'Yg==' } });
     await eventually(

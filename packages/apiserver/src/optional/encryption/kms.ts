@@ -1,6 +1,7 @@
 /**
- * The `kms` provider (version 2). A plugin on a Unix socket encrypts a seed, and a separate key is derived from the seed for each value.
- * The plugin is only called when the server starts, when the plugin's key changes, and to decrypt seeds that this server has not seen yet.
+ * The `kms` provider (version 2). A plugin on a Unix socket encrypts a seed, and a separate key is derived
+ * from the seed for each value. The plugin is only called when the server starts, when the plugin's key
+ * changes, and to decrypt seeds that this server has not seen yet.
  */
 import { createHmac, randomBytes } from 'node:crypto';
 import { errorMessage } from '@kubelab/component-base';
@@ -69,8 +70,8 @@ export class KmsProvider implements Cipher {
   }
 
   /**
-   * Resolves after the first attempt to reach the plugin. If the plugin is unavailable, the server still starts, but it is not ready and
-   * cannot write values that need the plugin.
+   * Resolves after the first attempt to reach the plugin. If the plugin is unavailable, the server still
+   * starts, but it is not ready and cannot write values that need the plugin.
    */
   async start(): Promise<void> {
     await this.#refresh();
@@ -162,7 +163,10 @@ export class KmsProvider implements Cipher {
     }
   }
 
-  /** Checks the plugin's status, and generates a new seed if its key has changed. If the plugin fails later, the old seed stays in use. */
+  /**
+   * Checks the plugin's status, and generates a new seed if its key has changed. If the plugin fails later,
+   * the old seed stays in use.
+   */
   async #refresh(): Promise<void> {
     const { log } = this.#deps;
     try {
@@ -223,8 +227,8 @@ function idOf({ keyId, encryptedDekSource }: Pick<EncryptedObject, 'keyId' | 'en
 }
 
 /**
- * Returns a cipher that uses a different key for each value. The key is derived from the seed and some random bytes with HKDF-Expand
- * (SHA-256). The random bytes are stored before the ciphertext.
+ * Returns a cipher that uses a different key for each value. The key is derived from the seed and some random
+ * bytes with HKDF-Expand (SHA-256). The random bytes are stored before the ciphertext.
  */
 function seededCipher(seed: Uint8Array): Cipher {
   const keyFor = (info: Uint8Array) => createHmac('sha256', seed).update(info).update(Buffer.of(1)).digest();

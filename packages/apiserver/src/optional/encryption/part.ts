@@ -1,7 +1,7 @@
 /**
- * Encryption at rest. `with-encryption.ts` wraps the store in an `EncryptedStore` and reloads the configuration file, which `config.ts`
- * parses. `transformer.ts` picks each value's key from `ciphers.ts` or a KMS plugin (`kms.ts`). No other component has code for this
- * feature.
+ * Encryption at rest. `with-encryption.ts` wraps the store in an `EncryptedStore` and reloads the
+ * configuration file, which `config.ts` parses. `transformer.ts` picks each value's key from `ciphers.ts` or
+ * a KMS plugin (`kms.ts`). No other component has code for this feature.
  */
 import type { Flags, FlagSpecs } from '@kubelab/component-base';
 import type { OptionalPart } from '../part.ts';

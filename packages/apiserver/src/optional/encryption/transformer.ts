@@ -48,8 +48,8 @@ export class ValueTransformer {
   }
 
   /**
-   * Starts any KMS plugin calls that are needed before `decrypt` can handle these values. Returns a promise for the calls, or undefined if
-   * none is needed.
+   * Starts any KMS plugin calls that are needed before `decrypt` can handle these values. Returns a promise
+   * for the calls, or undefined if none is needed.
    */
   prepare(
     items: readonly { readonly key: string; readonly value: Uint8Array }[],
@@ -81,7 +81,8 @@ export class ValueTransformer {
     const keyName = `key "${name}" of provider ${provider}`;
     if (key?.cipher === undefined) throw unreadable(storeKey, `no ${keyName} is configured`);
     const plain = attempt(() => key.cipher?.decrypt(value.subarray(key.prefix.length), storeKey));
-    // A cipher without an integrity check may not fail with a wrong key, so check that the result starts like a JSON object.
+    // A cipher without an integrity check may not fail with a wrong key, so check that the result starts like
+    // a JSON object.
     if (plain?.[0] !== OPENING_BRACE)
       throw unreadable(storeKey, `${keyName} is not the key that it was encrypted with`);
     const isReplaced = key.kms?.isOutdated(value.subarray(key.prefix.length)) === true;
@@ -99,7 +100,8 @@ export class ValueTransformer {
       const keys = this.#keys.get(storeKey.slice(0, end + 1));
       if (keys !== undefined) return keys;
     }
-    // Check for a custom resource's etcd key, such as `/registry/example.com/widgets/…`. Only these keys contain an API group with a dot.
+    // Check for a custom resource's etcd key, such as `/registry/example.com/widgets/…`. Only these keys
+    // contain an API group with a dot.
     const [, , group = '', resource = ''] = storeKey.split('/');
     if (!group.includes('.')) return [];
     const keys = this.#keysOf({ group, resource });

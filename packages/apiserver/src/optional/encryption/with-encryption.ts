@@ -27,14 +27,20 @@ const RELOADS = {
   ),
 };
 
-/** Wraps the store with the encryption that is configured in the file at `path`. Throws a TypeError if the file is invalid. */
+/**
+ * Wraps the store with the encryption that is configured in the file at `path`. Throws a TypeError if the
+ * file is invalid.
+ */
 export async function withEncryption(
   store: Store,
   { path, reloads }: { readonly path: string; readonly reloads: boolean },
   context: Context<unknown>,
 ): Promise<Store> {
   let plugins: readonly KmsProvider[] = [];
-  /** Builds a transformer from the file's content. The previous KMS plugin clients are closed once the new ones have started. */
+  /**
+   * Builds a transformer from the file's content. The previous KMS plugin clients are closed once the new
+   * ones have started.
+   */
   const transformerOf = async (content: string) => {
     const rules = parseEncryptionConfig(content);
     const started = await startPlugins(rules, context);

@@ -28,7 +28,10 @@ const RELOADS = {
   ),
 };
 
-/** Makes the authenticator accept ID tokens from the configured issuers, and reloads `--authentication-config` when it changes. */
+/**
+ * Makes the authenticator accept ID tokens from the configured issuers, and reloads `--authentication-config`
+ * when it changes.
+ */
 export function addIssuers(authenticator: Authenticator, context: Context<OidcFlags>): void {
   const { flags, clock, log, signal } = context;
   const issuers = new OidcIssuers(context);
@@ -82,7 +85,10 @@ function readAuthentication(flags: OidcFlags): Authentication {
   return config;
 }
 
-/** Builds an issuer from the `--oidc-*` flags, which are shorthand for a single issuer. Throws an Error if a required flag is missing. */
+/**
+ * Builds an issuer from the `--oidc-*` flags, which are shorthand for a single issuer. Throws an Error if a
+ * required flag is missing.
+ */
 function issuerOfFlags(flags: OidcFlags): JwtIssuer | undefined {
   const certificateAuthority = readIfGiven(flags['oidc-ca-file'])?.toString();
   const url = flags['oidc-issuer-url'];
@@ -93,8 +99,8 @@ function issuerOfFlags(flags: OidcFlags): JwtIssuer | undefined {
       'oidc-issuer-url and oidc-client-id must be specified together when any oidc-* flags are set',
     );
   const claim = flags['oidc-username-claim'];
-  // A prefix prevents collisions between user names from different issuers. E-mail addresses are globally unique, so they get no prefix by
-  // default.
+  // A prefix prevents collisions between user names from different issuers. E-mail addresses are globally
+  // unique, so they get no prefix by default.
   const prefix = flags['oidc-username-prefix'] || (claim === 'email' ? '-' : `${url}#`);
   const groups = flags['oidc-groups-claim'];
   const algorithms = flags['oidc-signing-algs'];

@@ -38,8 +38,8 @@ const SHAPE: Shape = {
 };
 
 /**
- * Reads an AuthenticationConfiguration. Throws an Error that lists the invalid fields. `ownIssuers` are the service account token issuers,
- * which cannot also be JWT issuers.
+ * Reads an AuthenticationConfiguration. Throws an Error that lists the invalid fields. `ownIssuers` are the
+ * service account token issuers, which cannot also be JWT issuers.
  */
 export function authenticationOf(value: unknown, ownIssuers: readonly string[] = []): Authentication {
   const config = (value ?? {}) as {

@@ -1,4 +1,7 @@
-/** An entry of `jwt[]` in an AuthenticationConfiguration (apiserver.config.k8s.io). The flags `--oidc-*` are a short form of it. */
+/**
+ * An entry of `jwt[]` in an AuthenticationConfiguration (apiserver.config.k8s.io). The flags `--oidc-*` are a
+ * short form of it.
+ */
 export interface JwtIssuer {
   readonly issuer: {
     readonly url: string;
@@ -6,7 +9,10 @@ export interface JwtIssuer {
     readonly certificateAuthority?: string | undefined;
     readonly audiences: readonly string[];
     readonly audienceMatchPolicy?: string | undefined;
-    /** The accepted signature algorithms, from `--oidc-signing-algs`. By default, all asymmetric ones are accepted. */
+    /**
+     * The accepted signature algorithms, from `--oidc-signing-algs`. By default, all asymmetric ones are
+     * accepted.
+     */
     readonly algorithms?: readonly string[] | undefined;
   };
   readonly claimValidationRules?: readonly {

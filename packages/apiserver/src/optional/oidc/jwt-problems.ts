@@ -1,4 +1,7 @@
-/** Validates issuers of ID tokens in an AuthenticationConfiguration (upstream: `apiserver/pkg/apis/apiserver/validation`). */
+/**
+ * Validates issuers of ID tokens in an AuthenticationConfiguration (upstream:
+ * `apiserver/pkg/apis/apiserver/validation`).
+ */
 import { duplicate, type FieldError, invalid, required, tooMany, unique, withPaths } from '@kubelab/api';
 import { certificateOfDer, pemBlocks } from '@kubelab/api/x509';
 import { DYN, Environment, mapOf, STRING } from '@kubelab/cel';
@@ -12,7 +15,10 @@ export const USER = new Environment({ variables: { user: DYN } });
 /** Matches a domain-prefixed path, such as `example.com/foo`. */
 const DOMAIN_PATH = /^[a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*\/.+$/i;
 
-/** Validates the `jwt` entries. `disallowed` lists the service account token issuers, which the entries must not use. */
+/**
+ * Validates the `jwt` entries. `disallowed` lists the service account token issuers, which the entries must
+ * not use.
+ */
 export function* issuerProblems(
   issuers: readonly Partial<JwtIssuer>[],
   disallowed: readonly string[],
@@ -152,7 +158,10 @@ function* mappingProblems(issuer: Partial<JwtIssuer>, at: string): Iterable<Fiel
   yield* emailProblems(issuer, at);
 }
 
-/** If the username comes from the email claim, `email_verified` must be checked too: an unverified address could belong to anyone. */
+/**
+ * If the username comes from the email claim, `email_verified` must be checked too: an unverified address
+ * could belong to anyone.
+ */
 function* emailProblems(issuer: Partial<JwtIssuer>, at: string): Iterable<FieldError> {
   const { username, extra = [] } = issuer.claimMappings ?? {};
   const source = username?.expression ?? '';

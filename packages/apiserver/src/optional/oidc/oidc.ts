@@ -52,7 +52,10 @@ export class OidcIssuers implements TokenAuthenticator {
     this.#deps = deps;
   }
 
-  /** Replaces the issuers. Throws an Error if an expression does not compile, in which case the previous issuers stay in use. */
+  /**
+   * Replaces the issuers. Throws an Error if an expression does not compile, in which case the previous
+   * issuers stay in use.
+   */
   use(issuers: readonly JwtIssuer[]): void {
     this.#issuers = issuers.map((issuer) => this.#inUse(issuer) ?? new OidcTokens(issuer, this.#deps));
   }
@@ -170,7 +173,8 @@ export class OidcTokens implements TokenAuthenticator {
         throw new errors.JWSSignatureVerificationFailed();
       },
     );
-    // The JWT library accepts a token that expired within the allowed clock skew. Upstream does not, so check `exp` again strictly.
+    // The JWT library accepts a token that expired within the allowed clock skew. Upstream does not, so check
+    // `exp` again strictly.
     if ((payload.exp ?? 0) * 1000 <= this.#clock.now()) throw new ClaimError('the token has expired');
     return payload;
   }
@@ -283,7 +287,10 @@ class Mapping {
     return user;
   }
 
-  /** Returns the prefixed value of a claim or expression. Throws a ClaimError if the value is not a single string. */
+  /**
+   * Returns the prefixed value of a claim or expression. Throws a ClaimError if the value is not a single
+   * string.
+   */
   #text({ claim, prefix = '', expression }: ClaimOrExpression, claims: Claims): string {
     const found = expression ? this.#value(expression, claims) : claims[claim ?? ''];
     if (typeof found !== 'string') throw new ClaimError(`${claim ?? expression} is not a string`);

@@ -1,6 +1,7 @@
 /**
- * OpenID Connect authentication. `add-issuers.ts` gets the issuers from the flags or from a file, which `jwt-config.ts` reads and
- * `jwt-problems.ts` validates. `oidc.ts` verifies tokens and maps their claims to users. No other component has code for this feature.
+ * OpenID Connect authentication. `add-issuers.ts` gets the issuers from the flags or from a file, which
+ * `jwt-config.ts` reads and `jwt-problems.ts` validates. `oidc.ts` verifies tokens and maps their claims to
+ * users. No other component has code for this feature.
  */
 import type { OptionalPart } from '../part.ts';
 import { FLAGS, type OidcFlags } from './flags.ts';

@@ -1,5 +1,6 @@
 /**
- * Request header authentication: a trusted proxy authenticates the user and passes the identity in headers. `request-header.ts` reads them.
+ * Request header authentication: a trusted proxy authenticates the user and passes the identity in headers.
+ * `request-header.ts` reads them.
  */
 import { readFileSync } from 'node:fs';
 import type { OptionalPart } from '../part.ts';

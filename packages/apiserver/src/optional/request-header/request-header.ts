@@ -6,8 +6,8 @@ import type { ApiRequest } from '../../request/messages.ts';
 import type { RequestHeaderFlags } from './flags.ts';
 
 /**
- * Returns the user from a front proxy's request headers, or undefined if the request is not from a front proxy or contains no user name.
- * Throws 401 if the proxy is not in `--requestheader-allowed-names`.
+ * Returns the user from a front proxy's request headers, or undefined if the request is not from a front
+ * proxy or contains no user name. Throws 401 if the proxy is not in `--requestheader-allowed-names`.
  */
 export function userOfHeaders(
   request: Pick<ApiRequest, 'peer' | 'headers' | 'valuesOf'>,

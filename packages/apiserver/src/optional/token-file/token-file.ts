@@ -4,8 +4,8 @@ import type { FoundToken, TokenAuthenticator } from '../../contracts/authenticat
 import type { User } from '../../core/user.ts';
 
 /**
- * Authenticates the tokens in `--token-auth-file`, whose lines have the form `token,user,uid,"group1,group2"`. If a line is invalid, throws
- * an Error with its line number.
+ * Authenticates the tokens in `--token-auth-file`, whose lines have the form
+ * `token,user,uid,"group1,group2"`. If a line is invalid, throws an Error with its line number.
  */
 export class TokenFile implements TokenAuthenticator {
   readonly #users: { readonly digest: Buffer; readonly user: User }[] = [];
@@ -24,7 +24,8 @@ export class TokenFile implements TokenAuthenticator {
 
   authenticate(token: string): Promise<FoundToken | undefined> {
     const digest = digestOf(token);
-    // Compare digests in constant time, so that timing does not reveal how close a wrong token is to a valid token.
+    // Compare digests in constant time, so that timing does not reveal how close a wrong token is to a valid
+    // token.
     const found = this.#users.filter((entry) => timingSafeEqual(entry.digest, digest))[0];
     return Promise.resolve(found && { user: found.user, audiences: undefined });
   }

@@ -17,7 +17,10 @@ interface TokenWebhookOptions {
   readonly version: ReviewVersion;
 }
 
-/** Verifies tokens by calling the webhook in `--authentication-token-webhook-config-file`, and caches the responses. */
+/**
+ * Verifies tokens by calling the webhook in `--authentication-token-webhook-config-file`, and caches the
+ * responses.
+ */
 export class TokenWebhook implements TokenAuthenticator {
   readonly #client: JsonClient;
   readonly #options: TokenWebhookOptions;
@@ -45,7 +48,8 @@ export class TokenWebhook implements TokenAuthenticator {
       kind: 'TokenReview',
       spec: { token, audiences },
     };
-    // Only log a failure, because another authenticator may accept the token. If none does, the token is rejected.
+    // Only log a failure, because another authenticator may accept the token. If none does, the token is
+    // rejected.
     const reviewed = await waitOutside(() =>
       this.#client
         .askWithRetries<TokenReview>(TIMEOUT_MS, review, { clock })

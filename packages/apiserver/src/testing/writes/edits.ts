@@ -65,7 +65,10 @@ export class Editor {
     return { path, value: isRemoval ? undefined : this.#value(reference, path) };
   }
 
-  /** Chooses the element, entry or field to descend into. Returns undefined if the value has to be set as a whole. */
+  /**
+   * Chooses the element, entry or field to descend into. Returns undefined if the value has to be set as a
+   * whole.
+   */
   #step(schema: Schema, value: unknown, path: Path): readonly [string | number, Schema] | undefined {
     if (Array.isArray(value))
       return [this.#chance(0.25) ? value.length : this.#random.int(value.length), this.#elementOf(schema)];
@@ -132,7 +135,10 @@ export class Editor {
     );
   }
 
-  /** Returns the schema of a list's elements. Users give an element its key, even if the schema does not require that. */
+  /**
+   * Returns the schema of a list's elements. Users give an element its key, even if the schema does not
+   * require that.
+   */
   #elementOf({ items = {}, 'x-kubernetes-list-map-keys': [key] = [] }: Schema): Schema {
     const element = this.#resolved(items);
     return key === undefined || element.required !== undefined ? items : { ...element, required: [key] };

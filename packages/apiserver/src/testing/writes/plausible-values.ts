@@ -1,4 +1,7 @@
-/** Values that a user might write in a field, chosen by the field's name. Most are valid, so that most writes succeed. */
+/**
+ * Values that a user might write in a field, chosen by the field's name. Most are valid, so that most writes
+ * succeed.
+ */
 import type { Random } from '@kubelab/component-base';
 
 export function pick<T>(random: Random, choices: readonly T[]): T {
@@ -48,7 +51,10 @@ export function plausibleKey(random: Random, isResourceList: boolean): string {
   return pick(random, isResourceList ? resources : ['a', 'b', 'app', 'example.com/a']);
 }
 
-/** The values of the types that the API description does not describe further, by the last part of the type's name. */
+/**
+ * The values of the types that the API description does not describe further, by the last part of the type's
+ * name.
+ */
 export const OPAQUE_VALUES: Readonly<Record<string, readonly unknown[]>> = {
   FieldsV1: [{}],
   IntOrString: [0, 1, 80, '25%', 'http'],

@@ -1,4 +1,7 @@
-/** Sends a random sequence of writes to one object: creates, applies by several managers, patches, updates and subresource writes. */
+/**
+ * Sends a random sequence of writes to one object: creates, applies by several managers, patches, updates and
+ * subresource writes.
+ */
 import { type Random, seededRandom } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { createPatch } from 'rfc6902';
@@ -50,14 +53,20 @@ export async function prepare(server: Server): Promise<Description> {
   return { definitions, subjects: await subjectsOf(definitions) };
 }
 
-/** A write is built for each server from the object that this server stores, which has its own UID and resource version. */
+/**
+ * A write is built for each server from the object that this server stores, which has its own UID and
+ * resource version.
+ */
 interface Write {
   request(stored: Json): Request;
   /** Called if the write succeeded. */
   accepted?(): void;
 }
 
-/** The parts of an object that are edited through each subresource. Other parts are sometimes edited too, and must be ignored. */
+/**
+ * The parts of an object that are edited through each subresource. Other parts are sometimes edited too, and
+ * must be ignored.
+ */
 const EDITED_THROUGH: Readonly<Record<string, readonly string[]>> = {
   status: ['status'],
   approval: ['status'],
@@ -80,7 +89,10 @@ export class Sequence {
     this.#path = `${this.subject.path}/${(this.#sample['metadata'] as { name: string }).name}`;
   }
 
-  /** Sends each write to all servers, and yields their results. The first server's object guides the next write. Deletes the object last. */
+  /**
+   * Sends each write to all servers, and yields their results. The first server's object guides the next
+   * write. Deletes the object last.
+   */
   async *run(servers: readonly Server[]): AsyncGenerator<Result[]> {
     let stored: readonly (Json | undefined)[] = [];
     try {
@@ -154,7 +166,10 @@ export class Sequence {
     };
   }
 
-  /** A manager edits the configuration that it applied last time. Its first one is the sample, or has only the object's name. */
+  /**
+   * A manager edits the configuration that it applied last time. Its first one is the sample, or has only the
+   * object's name.
+   */
   #apply(manager: string, subresource: string): Write {
     const key = `${manager}/${subresource}`;
     const { apiVersion, kind, metadata } = this.#sample;

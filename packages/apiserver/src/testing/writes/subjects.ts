@@ -80,7 +80,10 @@ export const DEFINITIONS = [
 
 const ROLE = { rules: [{ apiGroups: [''], resources: ['pods'], verbs: ['get'] }] };
 
-/** For the kinds whose names have a particular form: the name, and the fields of the spec that must agree with it. */
+/**
+ * For the kinds whose names have a particular form: the name, and the fields of the spec that must agree with
+ * it.
+ */
 const NAMED: Readonly<Record<string, (index: number) => readonly [name: string, spec?: Json]>> = {
   APIService: (index) => [`v1.g${index}.example.com`, { group: `g${index}.example.com` }],
   CustomResourceDefinition: (index) => [`samples.g${index}.example.com`, { group: `g${index}.example.com` }],

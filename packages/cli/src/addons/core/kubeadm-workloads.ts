@@ -1,4 +1,7 @@
-/** kubeadm's workloads in `kube-system`. Their containers run kubelab's programs with upstream's command lines. Pure. */
+/**
+ * kubeadm's workloads in `kube-system`. Their containers run kubelab's programs with upstream's command
+ * lines. Pure.
+ */
 import type { DaemonSet, Deployment, NewObject, PodSpec } from '@kubelab/api';
 import { DNS_PORTS } from '@kubelab/api/cluster-dns';
 import { CONTROL_PLANE_ROLE } from '@kubelab/api/node-roles';

@@ -60,7 +60,8 @@ function ingressObjects(hasPodNetwork: boolean, address: string): AddonObject[] 
 
   return [
     namespace(NGINX.namespace),
-    // The field `controller` is immutable. It has ingress-nginx's value, so that its manifests can be applied.
+    // The field `controller` is immutable. It has ingress-nginx's value, so that its manifests can be
+    // applied.
     typed(IngressClass, {
       metadata: { name: 'nginx', labels: BOOTSTRAPPED, annotations },
       spec: { controller: 'k8s.io/ingress-nginx' },

@@ -53,7 +53,10 @@ export function typed<T extends KubeObject>(type: ResourceType<T>, object: NewOb
   return { type, object };
 }
 
-/** Returns the objects in the order in which to create them: each ServiceAccount comes before the workload that uses it. */
+/**
+ * Returns the objects in the order in which to create them: each ServiceAccount comes before the workload
+ * that uses it.
+ */
 export function addonObjects(plan: LabPlan): AddonObject[] {
   const addon = (name: KindWorkload, ...objects: AddonObject[]) =>
     (plan.kindAddons ?? plan.addonPods ?? []).some((each) => each === name)
@@ -129,8 +132,8 @@ function metadata(name: string) {
 }
 
 function configMap(name: string, data: Record<string, string>): AddonObject {
-  // Omit the `BOOTSTRAPPED` label from the CoreDNS ConfigMap. Exports skip objects with that label, and they must include the Corefile
-  // because users may edit it.
+  // Omit the `BOOTSTRAPPED` label from the CoreDNS ConfigMap. Exports skip objects with that label, and they
+  // must include the Corefile because users may edit it.
   const own = name === 'coredns' ? { namespace: NAMESPACE, name } : metadata(name);
   return typed(ConfigMap, { metadata: own, data });
 }
@@ -147,7 +150,10 @@ function dnsService(plan: LabPlan): NewObject<Service> {
   };
 }
 
-/** Returns the user's flags for kube-proxy. They are read from the first node, because a kind configuration sets the same on all nodes. */
+/**
+ * Returns the user's flags for kube-proxy. They are read from the first node, because a kind configuration
+ * sets the same on all nodes.
+ */
 function proxyArgs(plan: LabPlan): Readonly<Record<string, string>> {
   return membersOf(plan, 'node')[0]?.node?.kubeProxyArgs ?? {};
 }
@@ -160,14 +166,18 @@ function proxyAddresses(plan: LabPlan) {
   };
 }
 
-/** Returns the KubeProxyConfiguration as YAML. An empty `mode` selects the default, which depends on the node's kernel. */
+/**
+ * Returns the KubeProxyConfiguration as YAML. An empty `mode` selects the default, which depends on the
+ * node's kernel.
+ */
 function kubeProxyConfig(plan: LabPlan): string {
   const { clusterCidr, proxyMode = '""', ipvsScheduler = '""' } = plan;
   const { health, metrics } = proxyAddresses(plan);
   // Quote a bracketed IPv6 address, because YAML would parse it as a list.
   const quoted = (address: string) => (address.startsWith('[') ? `'${address}'` : address);
   const isRead = runsInPods(plan, 'kube-proxy');
-  // Scripts for MetalLB edit `strictARP`. It is left out of a file that kube-proxy reads, which would warn that it ignores the field.
+  // Scripts for MetalLB edit `strictARP`. It is left out of a file that kube-proxy reads, which would warn
+  // that it ignores the field.
   const strictArp = isRead ? '' : '\n  strictARP: false';
   const forPods = `clientConnection:
   kubeconfig: ${PROXY_FOLDER}/kubeconfig.conf
@@ -187,8 +197,8 @@ mode: ${proxyMode}
 }
 
 /**
- * Returns the patch that writes changed options of `up` to kube-proxy's ConfigMap, and keeps the user's other edits. Returns undefined if
- * the options have not changed.
+ * Returns the patch that writes changed options of `up` to kube-proxy's ConfigMap, and keeps the user's other
+ * edits. Returns undefined if the options have not changed.
  */
 export function proxyOptionsPatch(plan: LabPlan, { metadata, data }: ConfigMap): object | undefined {
   const written = metadata.annotations?.[PROXY_OPTIONS] ?? '{}';
@@ -237,8 +247,8 @@ staticPodPath: ${MANIFESTS}
 }
 
 /**
- * Returns kubeadm's ClusterConfiguration. It must be block-style YAML without quotes, because Calico extracts `podSubnet` with a regular
- * expression.
+ * Returns kubeadm's ClusterConfiguration. It must be block-style YAML without quotes, because Calico extracts
+ * `podSubnet` with a regular expression.
  */
 function clusterConfiguration(plan: LabPlan): string {
   return `apiVersion: kubeadm.k8s.io/v1beta4

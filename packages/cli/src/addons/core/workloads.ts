@@ -1,7 +1,7 @@
 /**
- * kind's workloads in `kube-system`. The ordinary controllers, the scheduler and the kubelets manage their pods. On a real node, each of
- * these pods only runs a placeholder container. The node runs kubelab's built-in component in its place, and the pod's readiness probe
- * checks that component. Pure.
+ * kind's workloads in `kube-system`. The ordinary controllers, the scheduler and the kubelets manage their
+ * pods. On a real node, each of these pods only runs a placeholder container. The node runs kubelab's
+ * built-in component in its place, and the pod's readiness probe checks that component. Pure.
  */
 import {
   BUILT_IN_CONTAINER,
@@ -16,8 +16,8 @@ import { KUBEADM_REQUESTS } from '@kubelab/lab/plan';
 import { corednsDeployment, daemonSet, PROXY_LABELS } from './kubeadm-workloads.ts';
 
 /**
- * In kind, CoreDNS runs on a control-plane node because it starts before the workers join, so tests written for kind expect DNS to survive
- * the loss of a worker.
+ * In kind, CoreDNS runs on a control-plane node because it starts before the workers join, so tests written
+ * for kind expect DNS to survive the loss of a worker.
  */
 export const ON_CONTROL_PLANE: PodSpec['affinity'] = {
   nodeAffinity: {
@@ -31,8 +31,8 @@ const REQUESTS: typeof KUBEADM_REQUESTS = { ...KUBEADM_REQUESTS, kindnet: { cpu:
 
 export function builtInCoredns(hasPodNetwork: boolean): NewObject<Deployment> {
   const spec = podSpec('coredns', 'coredns', { scheme: 'HTTPS', port: 9153, path: '/readyz' });
-  // Use the host network, because the DNS server listens on the node's address. Hollow nodes are the exception: their address is a
-  // loopback address, which cannot be a Service endpoint.
+  // Use the host network, because the DNS server listens on the node's address. Hollow nodes are the
+  // exception: their address is a loopback address, which cannot be a Service endpoint.
   return corednsDeployment(
     { ...spec, hostNetwork: hasPodNetwork, affinity: ON_CONTROL_PLANE },
     builtIn('coredns'),
@@ -78,7 +78,8 @@ export function podSpec(name: string, container: string, httpGet: Probe['httpGet
         command: [name],
         args: ['--v=0'],
         ...(name in REQUESTS && { resources: { requests: REQUESTS[name] } }),
-        // The timeout is long, so that a busy node does not lose its DNS endpoint. The probe still fails at once if the port is closed.
+        // The timeout is long, so that a busy node does not lose its DNS endpoint. The probe still fails at
+        // once if the port is closed.
         readinessProbe: { httpGet, periodSeconds: 1, timeoutSeconds: 10, failureThreshold: 1 },
       },
     ],

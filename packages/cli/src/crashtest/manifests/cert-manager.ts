@@ -44,7 +44,9 @@ export interface IssueOptions {
 
 const APPLIED_FIELDS =
   /^(secretName|secretTemplate|issuerRef|isCA|privateKey|commonName|subject|dnsNames|ipAddresses|uris|emailAddresses)$/;
-/** These fields make no difference in a test, because each certificate is valid for a year and for any usage. */
+/**
+ * These fields make no difference in a test, because each certificate is valid for a year and for any usage.
+ */
 const HARMLESS_FIELDS = /^(duration|renew\w+|revisionHistoryLimit|usages|encodeUsagesInRequest)$/;
 const SUBJECT_IDS = {
   countries: '2.5.4.6',

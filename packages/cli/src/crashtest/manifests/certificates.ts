@@ -1,6 +1,6 @@
 /**
- * Issues the certificates that the operator's manifests need. Normally cert-manager or a Job would issue them, but neither runs in a crash
- * test.
+ * Issues the certificates that the operator's manifests need. Normally cert-manager or a Job would issue
+ * them, but neither runs in a crash test.
  */
 import type { KubeObject, Secret, Service } from '@kubelab/api';
 import { realClock } from '@kubelab/component-base';
@@ -24,7 +24,10 @@ const INJECT_FROM_API_SERVER = 'cert-manager.io/inject-apiserver-ca';
 /** Matches the usual names of Secrets and volumes that hold serving certificates. */
 export const CERTIFICATE_NAME = /cert|tls/i;
 
-/** Returns the certificate Secrets that the manifests lack, and fills in the `caBundle` fields that kubelab's own CA is needed for. */
+/**
+ * Returns the certificate Secrets that the manifests lack, and fills in the `caBundle` fields that kubelab's
+ * own CA is needed for.
+ */
 export async function provideCertificates(
   objects: readonly KubeObject[],
   { workload, namespace }: OperatorSpec,
@@ -46,7 +49,8 @@ export async function provideCertificates(
     `${name}.${namespace}.svc`,
     `${name}.${namespace}.svc.cluster.local`,
   ]);
-  // Only provide required Secrets, because the pod cannot start without them. The operator may create an optional one itself.
+  // Only provide required Secrets, because the pod cannot start without them. The operator may create an
+  // optional one itself.
   for (const { name: volume, secret: { secretName: name, optional } = {} } of spec?.volumes ?? [])
     if (
       name !== undefined &&
@@ -72,7 +76,8 @@ export async function provideCertificates(
       warn(
         `${INJECT_FROM_API_SERVER} on ${object.kind} ${object.metadata.name} is ignored. Use ${INJECT_FROM_SECRET} instead.`,
       );
-    // An annotated object gets kubelab's CA until its Secret has been read. It keeps that CA if the annotation is only a placeholder.
+    // An annotated object gets kubelab's CA until its Secret has been read. It keeps that CA if the
+    // annotation is only a placeholder.
     const isUnclaimed = (callback: Callback) =>
       ((certificate ?? secret) !== undefined && secrets.length > 0) ||
       (secrets.length > requested.size &&

@@ -26,8 +26,8 @@ export interface Manifests {
 export interface InstallOptions {
   readonly client: KubeClient;
   /**
-   * Whether the lab runs real containers for Deployments other than the operator's. If so, the API server cannot reach this machine's
-   * loopback interface.
+   * Whether the lab runs real containers for Deployments other than the operator's. If so, the API server
+   * cannot reach this machine's loopback interface.
    */
   readonly runsPods: boolean;
   readonly signal: AbortSignal;
@@ -51,7 +51,9 @@ export class Installation {
     this.#options = options;
   }
 
-  /** Webhooks are registered last, because they would reject the setup's requests and the operator's own Pod. */
+  /**
+   * Webhooks are registered last, because they would reject the setup's requests and the operator's own Pod.
+   */
   async run(setup: () => Promise<void>): Promise<Pod> {
     const { operator, certificates } = this.#manifests;
     for (const line of certificates.warnings) this.#options.warn(line);
@@ -138,8 +140,8 @@ export class Installation {
   }
 
   /**
-   * Returns copies of the objects that ask cert-manager for a `caBundle`, with that field set. The Secrets are read from the cluster,
-   * because the setup step may have created them.
+   * Returns copies of the objects that ask cert-manager for a `caBundle`, with that field set. The Secrets
+   * are read from the cluster, because the setup step may have created them.
    */
   async #injectBundles(objects: readonly KubeObject[]): Promise<KubeObject[]> {
     const { client, warn } = this.#options;
@@ -196,8 +198,8 @@ export class Installation {
   }
 
   /**
-   * Marks the operator's Pod as Ready without giving it an IP. Its Deployment thus becomes available, but the Pod does not become an
-   * endpoint of its Services.
+   * Marks the operator's Pod as Ready without giving it an IP. Its Deployment thus becomes available, but the
+   * Pod does not become an endpoint of its Services.
    */
   async #readyPod(): Promise<Pod> {
     const { client } = this.#options;
@@ -214,8 +216,8 @@ export class Installation {
         ({ spec }) => spec.schedulerName === SCHEDULER,
       );
     });
-    // Replace the Pod with a copy that has a fixed name. Operators store their Pod's name, so it must be the same in every lab. The
-    // `pod-deletion-cost` annotation makes the ReplicaSet keep the copy.
+    // Replace the Pod with a copy that has a fixed name. Operators store their Pod's name, so it must be the
+    // same in every lab. The `pod-deletion-cost` annotation makes the ReplicaSet keep the copy.
     const { generateName, labels, ownerReferences } = first.metadata;
     const annotations = { ...first.metadata.annotations, 'controller.kubernetes.io/pod-deletion-cost': '1' };
     const metadata = { name: `${generateName}local`, namespace, labels, annotations, ownerReferences };

@@ -1,4 +1,7 @@
-/** Runs the operator in separate Linux namespaces, and relays connections into and out of its network namespace. */
+/**
+ * Runs the operator in separate Linux namespaces, and relays connections into and out of its network
+ * namespace.
+ */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net';
@@ -12,8 +15,9 @@ import { buildRoot, type Mount } from './root-folder.ts';
 export const LOOPBACK = '127.0.0.1';
 
 /**
- * A script that keeps the Linux namespaces alive, like a pod's pause container. It opens a listening socket in the new network namespace
- * and passes that socket to its parent process. It also receives sockets from the parent, and connects them to the operator's ports.
+ * A script that keeps the Linux namespaces alive, like a pod's pause container. It opens a listening socket
+ * in the new network namespace and passes that socket to its parent process. It also receives sockets from
+ * the parent, and connects them to the operator's ports.
  */
 const HOLDER = `
 const net = require('node:net');
@@ -24,7 +28,10 @@ process.on('disconnect', () => process.exit()).on('message', (port, near) => {
 const ENTER_ROOT = 'mount -n -a -T "$1" || exit; hostname "$2" 2>/dev/null; shift 2; exec "$@"';
 
 export class Isolation implements Disposable {
-  /** The reason why the operator's mount namespace could not be created. See `whyNoNetwork` for its network namespace. */
+  /**
+   * The reason why the operator's mount namespace could not be created. See `whyNoNetwork` for its network
+   * namespace.
+   */
   whyNoMounts: string | undefined;
   whyNoNetwork: string | undefined;
   /** The API proxy's port. The operator's connections to `apiPort` are relayed to it. */
@@ -35,12 +42,16 @@ export class Isolation implements Disposable {
   #enter: readonly string[] = [];
   #holder: ChildProcess | undefined;
 
-  /** Sets up the namespaces and the relay to the API proxy. `apiPort` is only used if the operator has a separate network namespace. */
+  /**
+   * Sets up the namespaces and the relay to the API proxy. `apiPort` is only used if the operator has a
+   * separate network namespace.
+   */
   async open(wantsOwnNetwork: boolean, apiPort: number): Promise<void> {
     let user: string[] = [];
     const tryMounts = () =>
       run(['unshare', ...user, '--mount', '--uts', '--root=/', 'mount', '-n', '--rbind', '/dev', '/dev']);
-    // Try without a user namespace first, because root would lose its access to other users' files inside one.
+    // Try without a user namespace first, because root would lose its access to other users' files inside
+    // one.
     await tryMounts()
       .catch(() => {
         // If the cause is not a lack of privileges, the second attempt reports it.
@@ -80,7 +91,8 @@ export class Isolation implements Disposable {
   }
 
   /**
-   * Returns the command prefix that runs a program with these mounts. `folder` is emptied, and serves as the container's writable layer.
+   * Returns the command prefix that runs a program with these mounts. `folder` is emptied, and serves as the
+   * container's writable layer.
    */
   async prefix(
     folder: string,

@@ -59,7 +59,9 @@ export class LocalPod implements OperatorPod {
   #ca = '';
   #syncedCount = -1;
   #checks = new Map<string, () => Promise<boolean>>();
-  /** The state of the current operator process: the checks that it has passed, and the time of its next probe. */
+  /**
+   * The state of the current operator process: the checks that it has passed, and the time of its next probe.
+   */
   #process = { passed: new Set<string>(), probeMs: Infinity };
 
   constructor(options: LocalPodOptions) {

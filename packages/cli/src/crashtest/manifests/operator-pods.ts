@@ -32,10 +32,11 @@ export async function createPod(options: Options, stack: DisposableStack): Promi
   const known = DRIVER_NAMES.find((name) => name === options.driver);
   const runsPods = known !== undefined && describeDriver(known).hasContainers;
   const isolation = stack.use(new Isolation());
-  // If the lab runs real pods, the operator uses the host network by default, because only the host has routes to those pods.
+  // If the lab runs real pods, the operator uses the host network by default, because only the host has
+  // routes to those pods.
   const wantsOwnNetwork = !(hostNetwork ?? runsPods);
-  // Serve the API on port 443, because some clients expect it at kubernetes.default.svc:443. Use a free port if the operator itself listens
-  // on 443.
+  // Serve the API on port 443, because some clients expect it at kubernetes.default.svc:443. Use a free port
+  // if the operator itself listens on 443.
   await isolation.open(wantsOwnNetwork, servesPort(manifests.objects, 443) ? 0 : 443);
   const why = isolation.whyNoMounts ?? isolation.whyNoNetwork;
   if (jobs > 1 && !isolation.hasOwnNetwork)

@@ -20,8 +20,8 @@ export const isWorkload = (object: KubeObject): object is Deployment =>
   object.apiVersion === 'apps/v1' && object.kind === 'Deployment';
 
 /**
- * Finds the operator's container in the manifests. `wanted` is the value of `--deployment`. If that is not set and there are several
- * candidates, the name of the local program is used to choose one.
+ * Finds the operator's container in the manifests. `wanted` is the value of `--deployment`. If that is not
+ * set and there are several candidates, the name of the local program is used to choose one.
  */
 export function findOperator(
   objects: readonly KubeObject[],
@@ -54,8 +54,8 @@ export function findOperator(
       `use --deployment with one of: ${[...new Set(all.map(({ id }) => id))].join(', ')}`,
     );
   const { workload, container } = chosen;
-  // Look for the operator's namespace in the role bindings for its service account. In manifests that are meant for `kubectl apply -n`, the
-  // bindings are the only place that names it.
+  // Look for the operator's namespace in the role bindings for its service account. In manifests that are
+  // meant for `kubectl apply -n`, the bindings are the only place that names it.
   const bound = objects
     .flatMap((object) => (object as ClusterRoleBinding).subjects ?? [])
     .find(
@@ -70,8 +70,8 @@ export function findOperator(
 }
 
 /**
- * Builds the operator's command line by replacing the container's program with the local command. The local command's trailing flags come
- * last, so that they override the flags in the manifests.
+ * Builds the operator's command line by replacing the container's program with the local command. The local
+ * command's trailing flags come last, so that they override the flags in the manifests.
  */
 export function commandLine(
   local: readonly string[],
@@ -79,11 +79,12 @@ export function commandLine(
 ): string[] {
   if (isShellScript([...command, ...args])) return [...local];
   const end = Math.max(1, local.findLastIndex((word) => !word.startsWith('-')) + 1);
-  // If the local command includes arguments, as in "python main.py", it replaces the container's command up to the first flag. Otherwise it
-  // replaces only the container's program.
+  // If the local command includes arguments, as in "python main.py", it replaces the container's command up
+  // to the first flag. Otherwise it replaces only the container's program.
   const firstFlag = command.findIndex((word) => word.startsWith('--'));
   const kept = end === 1 ? command.slice(1) : firstFlag === -1 ? [] : command.slice(firstFlag);
-  // If the local command already ends with the subcommand that the container's arguments start with, do not repeat that subcommand.
+  // If the local command already ends with the subcommand that the container's arguments start with, do not
+  // repeat that subcommand.
   const added = [...kept, ...args].filter((word, index) => index > 0 || end === 1 || word !== local[end - 1]);
   return [...local.slice(0, end), ...added, ...local.slice(end)];
 }
@@ -99,7 +100,8 @@ export function callbacksOf(object: KubeObject): Callback[] {
   };
   if (object.kind?.endsWith('WebhookConfiguration'))
     return (webhooks ?? []).flatMap((one) => one.clientConfig ?? []);
-  // Skip the conversion webhook of a CRD with a single version. It is never called, so operators often do not set it up.
+  // Skip the conversion webhook of a CRD with a single version. It is never called, so operators often do not
+  // set it up.
   if (object.kind === 'CustomResourceDefinition')
     return spec?.versions?.length === 1 ? [] : [spec?.conversion?.webhook?.clientConfig ?? []].flat();
   return object.kind === 'APIService' && spec?.service !== undefined ? [spec] : [];
@@ -123,8 +125,8 @@ export function servesPort(objects: readonly KubeObject[], wanted: number): bool
 }
 
 /**
- * Reports whether `caBundle` is set. A whitespace-only value is treated as unset, because old kubebuilder projects use a line break as a
- * placeholder.
+ * Reports whether `caBundle` is set. A whitespace-only value is treated as unset, because old kubebuilder
+ * projects use a line break as a placeholder.
  */
 export function hasBundle({ caBundle = '' }: Callback): boolean {
   return (

@@ -8,7 +8,10 @@ import { Relocation, withoutLeaderElection } from './relocation.ts';
 
 const CERTS = '/tmp/k8s-webhook-server/serving-certs';
 
-/** Starts a container with one volume for each mount path. Each volume has a file `name` that holds its mount path. */
+/**
+ * Starts a container with one volume for each mount path. Each volume has a file `name` that holds its mount
+ * path.
+ */
 function start(t: TestContext, targets: readonly string[], isReadOnly = true) {
   const folder = mkdtempSync(join(tmpdir(), 'relocation-'));
   t.after(() => rmSync(folder, { recursive: true }));

@@ -1,6 +1,7 @@
 /**
- * Gives the operator its volumes on a machine that cannot mount them. The volumes are linked into a temporary folder that mirrors the
- * container's file system, and the paths that the operator is given are rewritten to point there.
+ * Gives the operator its volumes on a machine that cannot mount them. The volumes are linked into a temporary
+ * folder that mirrors the container's file system, and the paths that the operator is given are rewritten to
+ * point there.
  */
 import { isUtf8 } from 'node:buffer';
 import { accessSync, constants, existsSync, mkdirSync, realpathSync, symlinkSync } from 'node:fs';
@@ -12,7 +13,10 @@ import type { Mount } from './root-folder.ts';
 
 const TMP = '/tmp';
 const SERVICE_ACCOUNT = '/var/run/secrets/kubernetes.io/serviceaccount';
-/** Matches a comment line, or an absolute path that starts a value. The path of a URL matches only if the URL has no host. */
+/**
+ * Matches a comment line, or an absolute path that starts a value. The path of a URL matches only if the URL
+ * has no host.
+ */
 const COMMENT_OR_PATH = /^[ \t]*#.*|(?<=^|[\s"'=,:;([]|:\/\/)\/[^\s"',:;)\]}/][^\s"',:;)\]}]*/gm;
 const LEADER_ELECTION_FLAG = /^(--?(?:enable-)?leader-elect(?:ion)?)(?:=true)?$/;
 const LEADER_NAMESPACE = /(?<![a-z])(leader|lease).*namespace/i;
@@ -46,7 +50,10 @@ export class Relocation {
     mkdirSync(this.temporaryFolder, { recursive: true });
   }
 
-  /** Creates the links that are missing. Updating a volume removes the links to the volumes that are nested in it. */
+  /**
+   * Creates the links that are missing. Updating a volume removes the links to the volumes that are nested in
+   * it.
+   */
   link(): void {
     for (const { source, target } of this.#mounts) {
       const point = join(this.#root, target);
@@ -63,7 +70,10 @@ export class Relocation {
     return this.#rewrite(text, (path) => [TMP, ...this.#targets].some((target) => isAtOrBelow(path, target)));
   }
 
-  /** Rewrites the operator's command line. In the `local` words, which the user typed, paths that exist only on this machine are kept. */
+  /**
+   * Rewrites the operator's command line. In the `local` words, which the user typed, paths that exist only
+   * on this machine are kept.
+   */
   commandLine([program = '', ...words]: readonly string[], local: readonly string[]): string[] {
     const isInVolume = (path: string) =>
       this.#targets.some((target) => target !== TMP && isAtOrBelow(path, target)) &&
@@ -75,8 +85,8 @@ export class Relocation {
   }
 
   /**
-   * Rewrites a file of a volume. If it has Kubernetes' standard `leaderElection` section, the namespace is added, because the operator
-   * cannot read it from the service account's files.
+   * Rewrites a file of a volume. If it has Kubernetes' standard `leaderElection` section, the namespace is
+   * added, because the operator cannot read it from the service account's files.
    */
   file(content: Uint8Array, namespace: string): Uint8Array {
     if (!isUtf8(content)) return content;
@@ -90,8 +100,8 @@ export class Relocation {
   }
 
   /**
-   * Tells the user what the operator may not find. Call it after everything has been rewritten. Throws if the operator's writes to a volume
-   * could end up in a folder of this machine.
+   * Tells the user what the operator may not find. Call it after everything has been rewritten. Throws if the
+   * operator's writes to a volume could end up in a folder of this machine.
    */
   explain(why: string): void {
     const fix =
@@ -120,7 +130,10 @@ export class Relocation {
       );
   }
 
-  /** Rewrites the paths that `isMoved` selects, and the folders that lead to a volume but do not exist on this machine. */
+  /**
+   * Rewrites the paths that `isMoved` selects, and the folders that lead to a volume but do not exist on this
+   * machine.
+   */
   #rewrite(text: string, isMoved: (path: string) => boolean): string {
     return text.replace(COMMENT_OR_PATH, (found) => {
       const path = found.replace(/\/+$/, '');
@@ -135,8 +148,9 @@ export class Relocation {
 }
 
 /**
- * Turns off the leader election flag of the manifests, because controller-runtime exits if it cannot read the service account's namespace.
- * The flag is kept if another flag or a variable gives the namespace, or if the user's `local` command sets it.
+ * Turns off the leader election flag of the manifests, because controller-runtime exits if it cannot read the
+ * service account's namespace. The flag is kept if another flag or a variable gives the namespace, or if the
+ * user's `local` command sets it.
  */
 export function withoutLeaderElection(
   words: readonly string[],

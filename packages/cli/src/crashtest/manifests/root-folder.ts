@@ -1,6 +1,6 @@
 /**
- * Builds the operator's view of the file system: the host's file system, plus the pod's volumes at their mount paths. No mount points are
- * created on the host.
+ * Builds the operator's view of the file system: the host's file system, plus the pod's volumes at their
+ * mount paths. No mount points are created on the host.
  */
 import {
   closeSync,
@@ -33,15 +33,17 @@ const READ_ONLY = ['/etc', '/run'];
 /** Linux's flag for opening a path without permission to read it. Node.js has no constant for it. */
 const O_PATH = 0o10000000;
 
-/** Resolves symlinks, such as /var/run. If the path does not exist, its longest existing prefix is resolved. */
+/**
+ * Resolves symlinks, such as /var/run. If the path does not exist, its longest existing prefix is resolved.
+ */
 function canonical(path: string): string {
   // A path that this user cannot resolve is hidden by the operator's own mount.
   return attempt(() => realpathSync(path)) ?? join(canonical(dirname(path)), basename(path));
 }
 
 /**
- * Creates mount points in the empty folder `root`, and returns the mounts in fstab format. The host paths in `needed` stay visible, even if
- * a volume or a `PRIVATE` folder would hide them.
+ * Creates mount points in the empty folder `root`, and returns the mounts in fstab format. The host paths in
+ * `needed` stay visible, even if a volume or a `PRIVATE` folder would hide them.
  */
 export function buildRoot(root: string, volumes: readonly Mount[], needed: readonly string[]): string {
   const mounts = new Map(volumes.map((mount) => [canonical(mount.target), mount]));
@@ -56,8 +58,8 @@ export function buildRoot(root: string, volumes: readonly Mount[], needed: reado
   const hasMountPoint = (path: string) =>
     mounts.has(path) && isFolder(path) === isFolder(mounts.get(path)?.source ?? '');
   const hostPaths: string[] = [];
-  // Recreates a host folder under `root`, entry by entry. This allows adding a mount point that the folder lacks, without creating anything
-  // on the host.
+  // Recreates a host folder under `root`, entry by entry. This allows adding a mount point that the folder
+  // lacks, without creating anything on the host.
   const mirror = (folder: string) => {
     mkdirSync(join(root, folder), { recursive: true });
     // A folder that this user cannot list looks empty to the operator.
@@ -86,7 +88,8 @@ export function buildRoot(root: string, volumes: readonly Mount[], needed: reado
     const point = join(folder, relative(outer, target));
     if (!existsSync(point)) mkdirSync(isFolder(source) ? point : dirname(point), { recursive: true });
     if (!existsSync(point)) writeFileSync(point, '');
-    // A read-only bind mount is a remount, which fails in a user namespace if it would drop a restriction of the host's mount.
+    // A read-only bind mount is a remount, which fails in a user namespace if it would drop a restriction of
+    // the host's mount.
     const options = isReadOnly ? `,ro,nosuid,nodev${isNoexec(source, mountInfo) ? ',noexec' : ''}` : '';
     return `${escaped(source)} ${escaped(join(root, target))} none rbind${options} 0 0\n`;
   });
@@ -108,7 +111,8 @@ function isNoexec(path: string, mountInfo: readonly string[]): boolean {
 export function neededPaths({ words, env: { HOME = '', PATH = '' } }: Launch): string[] {
   const named = words.map((word) => resolve(word.replace(/^-[\w-]+=/, ''))).filter(existsSync);
   const paths = [process.cwd(), homedir(), ...PATH.split(':'), ...named];
-  // For a path such as /tmp/a/b/c, include all of /tmp/a. A program there may need nearby files, such as its virtual environment.
+  // For a path such as /tmp/a/b/c, include all of /tmp/a. A program there may need nearby files, such as its
+  // virtual environment.
   const surroundings = paths.flatMap((path) => /^\/tmp\/[^/]+/.exec(path) ?? []);
   return [HOME, '/etc/resolv.conf', ...paths, ...surroundings];
 }

@@ -27,7 +27,10 @@ export class Routes {
     this.#isolation = isolation;
   }
 
-  /** Adds an EndpointSlice to each Service that selects the operator's Pod, including Services that the operator created itself. */
+  /**
+   * Adds an EndpointSlice to each Service that selects the operator's Pod, including Services that the
+   * operator created itself.
+   */
   async update(client: KubeClient, objects: readonly KubeObject[]): Promise<void> {
     for (const { metadata, spec } of this.#services(objects)) {
       const { name: service, namespace, uid } = metadata;
@@ -52,8 +55,8 @@ export class Routes {
           annotations: { [MADE_FOR]: revision },
           ownerReferences: [{ apiVersion: 'v1', kind: 'Service', name: service, uid }],
         },
-        // Use the FQDN address type, because IPv4 EndpointSlices must not contain loopback addresses. The API server can route to FQDN
-        // endpoints, although kube-proxy ignores them.
+        // Use the FQDN address type, because IPv4 EndpointSlices must not contain loopback addresses. The API
+        // server can route to FQDN endpoints, although kube-proxy ignores them.
         addressType: 'FQDN',
         endpoints: [{ addresses: [LOOPBACK], conditions: { ready: true } }],
         ports,
@@ -67,8 +70,9 @@ export class Routes {
   }
 
   /**
-   * Returns checks that verify that the operator serves its webhooks. Each key is the message to show if that check fails. APIServices are
-   * not checked, because an unavailable APIService does not block other requests.
+   * Returns checks that verify that the operator serves its webhooks. Each key is the message to show if that
+   * check fails. APIServices are not checked, because an unavailable APIService does not block other
+   * requests.
    */
   checks(objects: readonly KubeObject[]): Map<string, () => Promise<boolean>> {
     const checks = new Map<string, () => Promise<boolean>>();

@@ -27,12 +27,18 @@ export interface Facts {
   /** The Compose lab's ports that are in use by programs other than kubelab. */
   readonly takenPorts: readonly number[];
   readonly firewall: FirewallFacts;
-  /** The user's subordinate IDs. Only set if the engine is rootless, or if a non-root user has no running engine. */
+  /**
+   * The user's subordinate IDs. Only set if the engine is rootless, or if a non-root user has no running
+   * engine.
+   */
   readonly subordinateIds?: SubordinateIds | undefined;
   readonly selinux?: 'enforcing' | 'permissive' | undefined;
   /** The proxy environment variables, unmodified. */
   readonly proxies: Readonly<Record<string, string>>;
-  /** The proxy settings in the lab's configuration file, in `daemon.json` and in the Docker client's `config.json`. */
+  /**
+   * The proxy settings in the lab's configuration file, in `daemon.json` and in the Docker client's
+   * `config.json`.
+   */
   readonly proxyFiles?: ProxyFiles | undefined;
   /** The time until the first of the lab's certificates expires. Negative if one has already expired. */
   readonly certificatesLeft?: { readonly leavesMs: number; readonly authoritiesMs: number } | undefined;
@@ -53,7 +59,10 @@ export interface Facts {
 
 export const OUTSIDE_NAME = 'registry-1.docker.io';
 
-/** Whether `OUTSIDE_NAME` resolves on this machine and on each running node. Undefined if the lookup could not be run. */
+/**
+ * Whether `OUTSIDE_NAME` resolves on this machine and on each running node. Undefined if the lookup could not
+ * be run.
+ */
 export interface Lookups {
   readonly host: boolean | undefined;
   readonly nodes: readonly { readonly name: string; readonly resolves: boolean | undefined }[];
@@ -80,8 +89,8 @@ export interface KernelFacts {
   /** The entries of `MODULES` that are neither built into the kernel nor installed. */
   readonly missingModules?: readonly string[] | undefined;
   /**
-   * True if the user cannot load kernel modules or set kernel arguments: in a container, in a user namespace, or if no modules are
-   * installed.
+   * True if the user cannot load kernel modules or set kernel arguments: in a container, in a user namespace,
+   * or if no modules are installed.
    */
   readonly isFixed?: boolean | undefined;
 }
@@ -117,7 +126,10 @@ export const MODULES = [
   'nft_fib_ipv4',
 ];
 
-/** The severity of a check's result. `wrong`: a lab cannot work. `warning`: part of a lab is affected. `note`: for information only. */
+/**
+ * The severity of a check's result. `wrong`: a lab cannot work. `warning`: part of a lab is affected. `note`:
+ * for information only.
+ */
 export type Level = 'ok' | 'note' | 'warning' | 'wrong';
 
 export interface Row {
@@ -135,7 +147,10 @@ export function fine(found: string): Verdict {
   return { level: 'ok', found };
 }
 
-/** Reports whether the user explicitly chose hollow nodes. Returns false if they are only the fallback because no other driver works. */
+/**
+ * Reports whether the user explicitly chose hollow nodes. Returns false if they are only the fallback because
+ * no other driver works.
+ */
 export function wantsHollowNodes({ driver }: Facts): boolean {
   return driver === 'hollow';
 }

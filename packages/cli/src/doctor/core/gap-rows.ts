@@ -1,4 +1,7 @@
-/** The `doctor` checks for optional kernel features. They only suggest fixes that the user can apply on this machine. Pure. */
+/**
+ * The `doctor` checks for optional kernel features. They only suggest fixes that the user can apply on this
+ * machine. Pure.
+ */
 import {
   BRIDGE_GAP,
   CONTROLLERS,
@@ -13,8 +16,8 @@ import { type Facts, fine, MODULES, type Verdict } from './facts.ts';
 import { asRoot } from './kernel-rows.ts';
 
 /**
- * Returns the entries of `features` that the kernel lacks. Uses the result of probing the driver with a test node if there is one, and
- * otherwise relies on the kernel's files.
+ * Returns the entries of `features` that the kernel lacks. Uses the result of probing the driver with a test
+ * node if there is one, and otherwise relies on the kernel's files.
  */
 function gapsOf(
   { netns, kernel }: Facts,
@@ -43,7 +46,8 @@ function warning(gaps: readonly Gap[], mend: string): Verdict | undefined {
 export function cgroups(facts: Facts, driver: DriverCapabilities): Verdict | undefined {
   const { cgroupVersion, controllers, isFixed } = facts.kernel;
   const gaps = gapsOf(facts, driver, 'cgroups', 'cpu', 'memory');
-  // Check only the memory controller, because it is the only cgroup controller that is commonly disabled on the kernel command line.
+  // Check only the memory controller, because it is the only cgroup controller that is commonly disabled on
+  // the kernel command line.
   const isOff =
     isFixed !== true &&
     controllers?.includes('memory') === false &&

@@ -60,7 +60,10 @@ const covered = (isTakenOver: boolean) => ({
   coveredRanges: [{ cidr: '10.96.0.0/16', route: '10.0.0.0/8 via 10.8.0.1 dev tun0', isTakenOver }],
 });
 
-/** Each case has a name, the machine's facts, the checks whose result is not `ok`, and a pattern for the expected messages. */
+/**
+ * Each case has a name, the machine's facts, the checks whose result is not `ok`, and a pattern for the
+ * expected messages.
+ */
 const cases: readonly (readonly [string, Facts, Readonly<Record<string, Level>>, RegExp])[] = [
   ['Ubuntu with Docker has no fault', ubuntu({}), {}, /Docker 28\.3\.3, rootful/],
   ['nodes resolve outside names', ubuntu(lookups(true, true, true)), {}, /ok +dns .*every running node/],

@@ -52,7 +52,8 @@ export function judge(facts: Facts): Row[] {
 }
 
 /**
- * Returns the driver that `kubelab up` would choose. An unsupported container engine does not by itself make `up` choose another driver.
+ * Returns the driver that `kubelab up` would choose. An unsupported container engine does not by itself make
+ * `up` choose another driver.
  */
 function bestDriver({ engine, netns, threaded }: Facts): DriverName {
   const isRuledOut =

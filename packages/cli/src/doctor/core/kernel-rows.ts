@@ -1,19 +1,22 @@
-/** The `doctor` checks for the kernel on which nodes run, which may be in the container engine's virtual machine. Pure. */
+/**
+ * The `doctor` checks for the kernel on which nodes run, which may be in the container engine's virtual
+ * machine. Pure.
+ */
 import { type DriverCapabilities, hasSecurityOption, isWsl } from '@kubelab/lab/plan';
 import { type Facts, fine, type Verdict } from './facts.ts';
 
 const GIB = 2 ** 30;
 /**
- * Memory thresholds. An idle default lab uses about 670 MB, including its container engines (bench/README.md). `MEMORY_GOOD_BYTES` is below
- * 4 GiB because a 4 GiB machine reports somewhat less.
+ * Memory thresholds. An idle default lab uses about 670 MB, including its container engines
+ * (bench/README.md). `MEMORY_GOOD_BYTES` is below 4 GiB because a 4 GiB machine reports somewhat less.
  */
 const MEMORY_MIN_BYTES = 1.5 * GIB;
 const MEMORY_GOOD_BYTES = 3.5 * GIB;
 const DISK_MIN_BYTES = 2 * GIB;
 const DISK_GOOD_BYTES = 6 * GIB;
 /**
- * The kernel's default limit for inotify instances. inotify limits apply per user, and all nodes and their pods run as the same user, so
- * they share these limits.
+ * The kernel's default limit for inotify instances. inotify limits apply per user, and all nodes and their
+ * pods run as the same user, so they share these limits.
  */
 const INOTIFY_INSTANCES_MIN = 128;
 const INOTIFY_WATCHES_MIN = 8192;
@@ -23,7 +26,10 @@ function gib(bytes: number): string {
   return `${(bytes / GIB).toFixed(1)} GiB`;
 }
 
-/** Returns the kind of virtual machine in which nodes run, or undefined if they run on the same machine as this process. */
+/**
+ * Returns the kind of virtual machine in which nodes run, or undefined if they run on the same machine as
+ * this process.
+ */
 export function vmOf({ engine }: Facts, driver: DriverCapabilities): string | undefined {
   return driver.needsEngine && engine.state === 'running' && !engine.isHere ? engine.mode : undefined;
 }

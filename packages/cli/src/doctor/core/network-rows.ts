@@ -89,8 +89,8 @@ export function firewall(facts: Facts, driver: DriverCapabilities): Verdict | un
 }
 
 /**
- * With its nftables backend, Docker has no rules in the iptables chain, whose policy still applies. After a switch
- * from iptables, the policy DROP and a jump to DOCKER-USER remain until a reboot.
+ * With its nftables backend, Docker has no rules in the iptables chain, whose policy still applies. After a
+ * switch from iptables, the policy DROP and a jump to DOCKER-USER remain until a reboot.
  */
 function droppedBesideNftables(policy: string | undefined, { active, forward = '' }: Facts['firewall']) {
   const hasUfw = active.includes('ufw');

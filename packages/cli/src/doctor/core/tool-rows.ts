@@ -33,8 +33,8 @@ export function engine(facts: Facts, driver: DriverCapabilities): Verdict {
   const isNeeded = !driver.usesHostPrograms && !wantsHollowNodes(facts);
   const isTried = facts.triesAnyEngine === true && refusalOf(engine) !== undefined;
   const level = isNeeded ? (isTried ? 'warning' : 'wrong') : 'note';
-  // Do not suggest starting a container engine if nested containers are not allowed, because it would not help. Do not suggest it either if
-  // the netns driver's test node runs but lacks some kernel features.
+  // Do not suggest starting a container engine if nested containers are not allowed, because it would not
+  // help. Do not suggest it either if the netns driver's test node runs but lacks some kernel features.
   const isAdvised = facts.netns.isRestricted !== true && (facts.netns.gaps ?? []).length === 0;
   if (engine.state !== 'running')
     return {

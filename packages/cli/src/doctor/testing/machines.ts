@@ -1,6 +1,6 @@
 /**
- * Simulated output of `docker` on other kinds of machines. It was not recorded, but written from the documentation, sources and public bug
- * reports of Docker, podman, colima and WSL.
+ * Simulated output of `docker` on other kinds of machines. It was not recorded, but written from the
+ * documentation, sources and public bug reports of Docker, podman, colima and WSL.
  */
 import type { EngineAnswers, EngineInfo, Host } from '@kubelab/lab/plan';
 

@@ -27,7 +27,10 @@ const API_VERSION = 'kind.x-k8s.io/v1alpha4';
 /** The configuration that kind uses without `--config`. */
 export const DEFAULT_CONFIG = `{kind: Cluster, apiVersion: ${API_VERSION}}`;
 
-/** Throws unless the configuration is in kind's format. `up` also accepts other formats, but kind rejects them. */
+/**
+ * Throws unless the configuration is in kind's format. `up` also accepts other formats, but kind rejects
+ * them.
+ */
 export function requireKindFormat(value: unknown, file: string): void {
   const fields = new Fields(value, file);
   const [apiVersion = '', kind = ''] = [fields.text('apiVersion'), fields.text('kind')];
@@ -35,12 +38,17 @@ export function requireKindFormat(value: unknown, file: string): void {
   if (kind !== 'Cluster') throw new Error(`unknown kind ${kind} for apiVersion: ${apiVersion}`);
 }
 
-/** Returns the cluster name. The `--name` flag takes precedence over KIND_CLUSTER_NAME, even if the flag is empty. */
+/**
+ * Returns the cluster name. The `--name` flag takes precedence over KIND_CLUSTER_NAME, even if the flag is
+ * empty.
+ */
 export function clusterNameOf(flag: string | undefined, env: NodeJS.ProcessEnv, configured?: string): string {
   return (flag ?? env.KIND_CLUSTER_NAME) || configured || DEFAULT_CLUSTER;
 }
 
-/** Returns the cluster's name and the lab's configuration. `config.notices` contains the warnings to print. */
+/**
+ * Returns the cluster's name and the lab's configuration. `config.notices` contains the warnings to print.
+ */
 export function clusterConfig(
   file: LabConfig,
   flags: { readonly name?: string | undefined; readonly image?: string | undefined },
@@ -71,7 +79,8 @@ export function clusterConfig(
     driver,
     init: initOf(env, driver),
     light: driver === 'hollow',
-    // Use Kubernetes' default timings, because tests written for kind do not expect pods to be evicted from a busy node within seconds.
+    // Use Kubernetes' default timings, because tests written for kind do not expect pods to be evicted from a
+    // busy node within seconds.
     timings: 'kubernetes',
     conventions: 'kubeadm',
     kindAddons: workloadsOf(file),

@@ -18,7 +18,10 @@ export function readCall(argv: readonly string[]): Call {
   return readToolCall(KIND, argv) as Call;
 }
 
-/** Reports whether `--quiet` is set. It works even if the command line is invalid, because `--quiet` also suppresses the usage error. */
+/**
+ * Reports whether `--quiet` is set. It works even if the command line is invalid, because `--quiet` also
+ * suppresses the usage error.
+ */
 export function isQuiet(argv: readonly string[]): boolean {
   try {
     return readCall(argv).flags.quiet === true;

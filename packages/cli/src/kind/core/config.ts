@@ -106,7 +106,10 @@ export function readKindConfig(
 
 export const ONLY_KIND_SKIPS = 'only "kubelab kind create cluster" can leave this add-on out';
 
-/** Reports whether the URL's host is probably a container name, meaning that it has no dot and is not localhost. */
+/**
+ * Reports whether the URL's host is probably a container name, meaning that it has no dot and is not
+ * localhost.
+ */
 function namesContainer(url: string): boolean {
   return /^\w+:\/\/(?!localhost\b)[\w-]+(:|\/|$)/.test(url);
 }

@@ -16,8 +16,8 @@ interface TomlSetting {
 const CRI_PLUGIN = /^(cri|io\.containerd\.(grpc\.v1\.cri|cri\.v1\.(images|runtime)))$/;
 
 /**
- * Maps each CRI plugin setting to the values that describe how kubelab's nodes already behave. `SystemdCgroup` may be true or false,
- * because both cgroup drivers enforce the same limits.
+ * Maps each CRI plugin setting to the values that describe how kubelab's nodes already behave.
+ * `SystemdCgroup` may be true or false, because both cgroup drivers enforce the same limits.
  */
 const ALWAYS: Readonly<Record<string, readonly string[]>> = {
   enable_cdi: ['true'],
@@ -63,7 +63,8 @@ export function containerdRegistries(
     else if (isOfCri && TUNING.test(path)) tell(`${name} is ignored: kubelab has no equivalent`);
     else tell.reject(name, 'kubelab has no equivalent');
   }
-  // Every runtime supports mirrors of Docker Hub, but only containerd lets one serve the registry API at a path other than `/v2`.
+  // Every runtime supports mirrors of Docker Hub, but only containerd lets one serve the registry API at a
+  // path other than `/v2`.
   const { 'docker.io': hub, ...rest } = hostMirrors;
   const mirrors = hub?.map((url) => url.replace(/\/v2\/?$/, ''));
   const hasOwnPath = hub?.some((url) => !/^\/(v2\/?)?$/.test(URL.parse(url)?.pathname ?? '/')) === true;
@@ -112,7 +113,10 @@ function leaves(keys: readonly string[], value: unknown): TomlSetting[] {
   return Object.entries(value).flatMap(([key, inner]) => leaves([...keys, key], inner));
 }
 
-/** Converts a JSON patch operation to settings. An operation without a value, such as `remove`, is reported as an unsupported setting. */
+/**
+ * Converts a JSON patch operation to settings. An operation without a value, such as `remove`, is reported as
+ * an unsupported setting.
+ */
 function ofOperation(operation: unknown): TomlSetting[] {
   if (!isTree(operation) || typeof operation['path'] !== 'string') throw new Error('expected a JSON patch');
   const keys = operation['path'].split('/').slice(1);

@@ -20,16 +20,21 @@ export function contextOf(cluster: string): string {
   return `kind-${cluster}`;
 }
 
-/** Returns the lab name for a kind cluster. Lab names must be short and have no dots, so some cluster names are abbreviated. */
+/**
+ * Returns the lab name for a kind cluster. Lab names must be short and have no dots, so some cluster names
+ * are abbreviated.
+ */
 export function labNameOf(cluster: string): string {
-  // Also abbreviate the cluster name if its suffix looks like that of a node name. A lab's network namespaces are named LAB and LAB-NODE,
-  // so this lab's namespace could otherwise have the same name as that of a node in another lab.
+  // Also abbreviate the cluster name if its suffix looks like that of a node name. A lab's network namespaces
+  // are named LAB and LAB-NODE, so this lab's namespace could otherwise have the same name as that of a node
+  // in another lab.
   const fits = FITS_LAB_NAME.test(cluster) && !isGeneratedNodeName(cluster);
   return `kind-${fits ? cluster : abbreviate(cluster, 17)}`;
 }
 
 /**
- * Returns the names that kind gives to nodes with these roles. The cluster name is abbreviated if a node name would otherwise be invalid.
+ * Returns the names that kind gives to nodes with these roles. The cluster name is abbreviated if a node name
+ * would otherwise be invalid.
  */
 export function nodeNamesOf(cluster: string, roles: readonly Role[]): string[] {
   const counts = { 'control-plane': 0, worker: 0 };
@@ -41,7 +46,10 @@ export function nodeNamesOf(cluster: string, roles: readonly Role[]): string[] {
   return endings.map((ending) => start + ending);
 }
 
-/** Shortens a name to a DNS label of at most `length` characters: the start of the name, followed by a hash of the whole name. */
+/**
+ * Shortens a name to a DNS label of at most `length` characters: the start of the name, followed by a hash of
+ * the whole name.
+ */
 export function abbreviate(name: string, length: number): string {
   const hash = createHash('sha256').update(name).digest('hex').slice(0, 6);
   const words = name.slice(0, length - hash.length - 1).match(/[a-z0-9]+/g) ?? [];

@@ -34,8 +34,8 @@ export interface KindReader {
 const AUTHORITY = /^(front-proxy-)?ca\.crt$/;
 
 /**
- * Maps each path that kubelab's nodes do not use to the reason why. Configuration files for kind mount these paths into nodes to persist
- * data or supply files.
+ * Maps each path that kubelab's nodes do not use to the reason why. Configuration files for kind mount these
+ * paths into nodes to persist data or supply files.
  */
 const UNUSED_PATHS: Readonly<Record<string, string>> = {
   '/var/lib/containerd': 'images are stored elsewhere',
@@ -64,7 +64,9 @@ export function readKindNode(value: unknown, path: string, reader: KindReader): 
   return node;
 }
 
-/** Returns the Kubernetes version of one of kind's own images. Any other image may differ in more than that. */
+/**
+ * Returns the Kubernetes version of one of kind's own images. Any other image may differ in more than that.
+ */
 export function versionOfImage(image: string): string | undefined {
   return /(?:^|\/)kindest\/node:([^@]+)/.exec(image)?.[1];
 }
@@ -72,7 +74,8 @@ export function versionOfImage(image: string): string | undefined {
 function readKindMount(value: unknown, path: string, { tell, readFolder }: KindReader): NodeMount {
   const fields = new Fields(value, path);
   const propagation = fields.choice('propagation', ['None', 'HostToContainer', 'Bidirectional']) ?? 'None';
-  // Ignore `selinuxRelabel`: nodes run without SELinux labels, so they can read a mount that was not relabelled.
+  // Ignore `selinuxRelabel`: nodes run without SELinux labels, so they can read a mount that was not
+  // relabelled.
   const { selinuxRelabel: _, propagation: __, ...known } = value as Record<string, unknown>;
   const isEmpty = !fields.text('hostPath');
   const mount = readMount(isEmpty ? { ...known, hostPath: '.' } : known, path);
@@ -96,7 +99,10 @@ function readKindMount(value: unknown, path: string, { tell, readFolder }: KindR
   return mount;
 }
 
-/** Reads a port mapping. By default kind publishes a port on all interfaces, but a lab publishes it only on loopback. */
+/**
+ * Reads a port mapping. By default kind publishes a port on all interfaces, but a lab publishes it only on
+ * loopback.
+ */
 function readKindPort(value: unknown, path: string, { tell, loopbackPorts }: KindReader): NodePort[] {
   const fields = new Fields(value, path);
   const name = `port ${fields.text('containerPort')}`;
@@ -110,8 +116,9 @@ function readKindPort(value: unknown, path: string, { tell, loopbackPorts }: Kin
 }
 
 /**
- * Finds a port mapping in the kind configuration that the lab can use to publish its API server. A lab publishes the API on only one port
- * and address, so the mapping must not conflict with the port and address in the `networking` section.
+ * Finds a port mapping in the kind configuration that the lab can use to publish its API server. A lab
+ * publishes the API on only one port and address, so the mapping must not conflict with the port and address
+ * in the `networking` section.
  */
 export function apiMapping(
   nodes: readonly KindNode[],
@@ -131,8 +138,8 @@ export function apiMapping(
 }
 
 /**
- * Returns the lab settings for a kind node. Like kubeadm, it taints control plane nodes unless a patch sets their taints. Like kind, it
- * removes that taint in a single-node cluster.
+ * Returns the lab settings for a kind node. Like kubeadm, it taints control plane nodes unless a patch sets
+ * their taints. Like kind, it removes that taint in a single-node cluster.
  */
 export function nodeSettingsOf(
   { role, labels, mounts, ports }: KindNode,

@@ -1,4 +1,7 @@
-/** Checks that feature gates and API versions take effect. A file for kind may target another Kubernetes version. Pure. */
+/**
+ * Checks that feature gates and API versions take effect. A file for kind may target another Kubernetes
+ * version. Pure.
+ */
 import { everyResource } from '@kubelab/api/server';
 import { UsageError } from '@kubelab/component-base';
 import { changesNothing, featureGatesFlag } from '@kubelab/component-base/feature-gates';

@@ -109,7 +109,9 @@ const OWN_NAMES: readonly (readonly [RegExp, string])[] = [
   [/\b(network\.)?dnsDomain\b/g, '--dns-domain'],
 ];
 
-/** Rewrites a message of `up` so that it names the flags that the user typed. Quoted kubelab commands stay. */
+/**
+ * Rewrites a message of `up` so that it names the flags that the user typed. Quoted kubelab commands stay.
+ */
 export function withMinikubeFlags(text: string): string {
   const rewrite = (part: string) => OWN_NAMES.reduce((done, [from, to]) => done.replaceAll(from, to), part);
   return text

@@ -1,4 +1,7 @@
-/** Reads a command line by the rules of cobra and pflag, which kind and minikube use, and with their error messages. Pure. */
+/**
+ * Reads a command line by the rules of cobra and pflag, which kind and minikube use, and with their error
+ * messages. Pure.
+ */
 import {
   type FlagSpecs,
   type FlagValue,
@@ -32,7 +35,10 @@ export interface Tool {
 }
 
 export interface ToolCall {
-  /** The words that select a command or a group of commands, such as `get nodes` or `get`. Empty if there are none. */
+  /**
+   * The words that select a command or a group of commands, such as `get nodes` or `get`. Empty if there are
+   * none.
+   */
   readonly path: string;
   readonly flags: Readonly<Record<string, FlagValue | undefined>>;
   readonly words: readonly string[];
@@ -89,7 +95,10 @@ function commandsBelow({ commands }: Tool, path: string): string[] {
   return Object.keys(commands).filter((name) => path === '' || name.startsWith(`${path} `));
 }
 
-/** Splits `argv` into the command and its remaining arguments. Flags may come before, between and after the words of the command. */
+/**
+ * Splits `argv` into the command and its remaining arguments. Flags may come before, between and after the
+ * words of the command.
+ */
 export function findCommand(tool: Tool, argv: readonly string[]): { path: string; rest: string[] } {
   // While the command is still being identified, every other flag is assumed to take a value.
   const withoutValue = Object.entries(flagsOf(tool, '')).flatMap(([name, { type, short }]) =>

@@ -2,7 +2,10 @@
 import { type FlagSpec, type FlagSpecs, type FlagValue, UsageError } from '@kubelab/component-base';
 
 export interface Decision {
-  /** `accepted` flags ask for what a lab does anyway. `ignored` ones cause a warning, and `rejected` ones an error. */
+  /**
+   * `accepted` flags ask for what a lab does anyway. `ignored` ones cause a warning, and `rejected` ones an
+   * error.
+   */
   readonly verdict: 'accepted' | 'ignored' | 'rejected';
   /** The reason, or for a rejected flag the advice. */
   readonly why: string;
@@ -16,8 +19,8 @@ interface OtherFlag extends FlagSpec {
 }
 
 /**
- * `flags` is separated by white space. `force` is a switch that is usually off, and `preload=true` one that is
- * usually on. `g/gpus=` has a shorthand and takes a value, and `type=a|b` also lists the usual values.
+ * `flags` is separated by white space. `force` is a switch that is usually off, and `preload=true` one that
+ * is usually on. `g/gpus=` has a shorthand and takes a value, and `type=a|b` also lists the usual values.
  */
 const decision =
   (verdict: Decision['verdict']) =>

@@ -7,8 +7,8 @@ import { collectNotices, type Tell } from '../../core/notices.ts';
 import { k3sClusterSettings, k3sNodeSettings } from './k3s-args.ts';
 
 /**
- * Matches a k3d node filter: `all`, `loadbalancer`, `server:*`, `agent:0,1`, `agent:0-1`, `servers:0:direct`, and the older `server[0]` and
- * `agent[0:1]`.
+ * Matches a k3d node filter: `all`, `loadbalancer`, `server:*`, `agent:0,1`, `agent:0-1`, `servers:0:direct`,
+ * and the older `server[0]` and `agent[0:1]`.
  */
 const FILTER = /^(all|loadbalancer|server|agent)s?(?:[:[](\*|[\d,]+|\d*[-:]\d*)\]?)?(?::(?:direct|proxy))?$/;
 const SERVERS_MAX = 9;
@@ -42,7 +42,10 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
     ...Array.from({ length: servers }, (_, index) => ({ role: 'server' as const, index })),
     ...Array.from({ length: agents }, (_, index) => ({ role: 'agent' as const, index })),
   ];
-  /** Reads a list whose entries select nodes with k3d's node filters. An entry without a filter applies to all nodes. */
+  /**
+   * Reads a list whose entries select nodes with k3d's node filters. An entry without a filter applies to all
+   * nodes.
+   */
   const filtered = <T>(
     from: Fields | undefined,
     list: string,
@@ -85,7 +88,8 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
     forNode(places[0], mounts).flat(),
     tell,
   );
-  // k3d's load balancer forwards to all matching nodes. One is enough here, because every node serves the same ports.
+  // k3d's load balancer forwards to all matching nodes. One is enough here, because every node serves the
+  // same ports.
   const firstOnly = ports.map((entry) => ({ ...entry, nodes: entry.nodes.slice(0, 1) }));
   const nodes = places.map((node): NodeSettings => {
     const published = forNode(node, firstOnly).flat();
@@ -139,7 +143,10 @@ export function readK3dConfig(value: unknown, file: string): LabConfig {
   };
 }
 
-/** Expands `$NAME` and `${NAME}` in a k3d configuration, as k3d does. Other formats are returned unchanged. Pure. */
+/**
+ * Expands `$NAME` and `${NAME}` in a k3d configuration, as k3d does. Other formats are returned unchanged.
+ * Pure.
+ */
 export function expandK3dVariables(
   text: string,
   env: Readonly<Record<string, string | undefined>>,

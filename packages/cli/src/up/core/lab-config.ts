@@ -24,8 +24,8 @@ import { readAddons } from './addons.ts';
 import { readK3dConfig } from './k3d-config.ts';
 
 /**
- * Reads a configuration in kubelab's, kind's or k3d's format. Throws a usage error that names the invalid key. `parseYaml` parses the
- * kubeadm patches, which kind embeds as strings. Pure.
+ * Reads a configuration in kubelab's, kind's or k3d's format. Throws a usage error that names the invalid
+ * key. `parseYaml` parses the kubeadm patches, which kind embeds as strings. Pure.
  */
 export function readLabConfig(
   value: unknown,
@@ -92,7 +92,10 @@ function readValue(
   return parseDuration(text) ?? fields.fail(key, 'expected a duration such as 30s or 5m');
 }
 
-/** Returns only the settings that the file specifies, so that an existing lab keeps its current values for the rest. */
+/**
+ * Returns only the settings that the file specifies, so that an existing lab keeps its current values for the
+ * rest.
+ */
 function readPartChoices(fields: Fields, file: string): Partial<LabConfig> {
   const words = fields.texts(keyOf('upstream'))?.flatMap(splitList);
   const upstreamDir = fields.text(keyOf('upstreamDir'));

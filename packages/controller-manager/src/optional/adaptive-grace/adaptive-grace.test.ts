@@ -31,7 +31,9 @@ test('NL-4 slow heartbeats extend the grace period of the other nodes only if mo
 });
 
 test('NL-4 a late heartbeat extends the grace period unless the node alone was down', () => {
-  /** `a` is silent for `gapMs`. The nodes in `onTime` send one heartbeat meanwhile, and then all nodes stall. */
+  /**
+   * `a` is silent for `gapMs`. The nodes in `onTime` send one heartbeat meanwhile, and then all nodes stall.
+   */
   const graceAfter = (gapMs: number, others: string[], onTime: string[]) => {
     const { heartbeats, now, pass, graceOf } = start('a', ...others);
     heartbeats.record('never-started', now(), false);

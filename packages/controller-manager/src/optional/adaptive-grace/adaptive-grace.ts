@@ -15,21 +15,31 @@ import type { Grace, GracePolicy, LastHeartbeat, SeenHeartbeats } from '../../no
 import { LateTime } from './late-time.ts';
 import { RecentMaximum, RepeatedWaits } from './recent-values.ts';
 
-/** A node counts as unresponsive once its last heartbeat is older than this factor times the longest recent gap between heartbeats. */
+/**
+ * A node counts as unresponsive once its last heartbeat is older than this factor times the longest recent
+ * gap between heartbeats.
+ */
 const PAUSES_PER_GRACE = 3;
 /**
- * A node counts as recently alive while the age of its last heartbeat is at most its longest gap between heartbeats, multiplied by this
- * factor.
+ * A node counts as recently alive while the age of its last heartbeat is at most its longest gap between
+ * heartbeats, multiplied by this factor.
  */
 const PAUSES_WHILE_ALIVE = 1.5;
 /**
- * This process's API request latency is multiplied by this factor to estimate the interval between a kubelet's Lease renewals. Between two
- * renewals, a kubelet on the same machine does about as much work as ten API requests.
+ * This process's API request latency is multiplied by this factor to estimate the interval between a
+ * kubelet's Lease renewals. Between two renewals, a kubelet on the same machine does about as much work as
+ * ten API requests.
  */
 const REQUESTS_PER_PAUSE = 10;
-/** While most nodes are punctual, a node may be silent for this factor times the configured grace period (NL-6). */
+/**
+ * While most nodes are punctual, a node may be silent for this factor times the configured grace period
+ * (NL-6).
+ */
 const LONE_SILENCE_FACTOR = 1.5;
-/** A node that has recently been late while most nodes were punctual may be silent for this factor times as long. */
+/**
+ * A node that has recently been late while most nodes were punctual may be silent for this factor times as
+ * long.
+ */
 const LONE_PAUSES_PER_GRACE = 2;
 /** Even on a very slow machine, a node that is silent for longer than this counts as dead. */
 const GRACE_MAX_MS = 60_000;

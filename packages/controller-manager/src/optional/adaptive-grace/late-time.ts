@@ -2,8 +2,8 @@
  * Adds up the time during which the heartbeats of most nodes were late. A node's silence at other times is
  * strong evidence that the node is dead, because the machine and the control plane were evidently working.
  *
- * Time is divided into rounds. A round ends when half of the nodes have sent a punctual heartbeat, and is late
- * if that takes longer than `punctualMs`.
+ * Time is divided into rounds. A round ends when half of the nodes have sent a punctual heartbeat, and is
+ * late if that takes longer than `punctualMs`.
  */
 export class LateTime {
   readonly #punctualMs: number;

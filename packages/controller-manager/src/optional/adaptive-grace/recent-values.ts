@@ -1,9 +1,13 @@
-/** A measured heartbeat gap or request latency is remembered for at least this long, and for at most twice as long. */
+/**
+ * A measured heartbeat gap or request latency is remembered for at least this long, and for at most twice as
+ * long.
+ */
 const PACE_WINDOW_MS = 30_000;
 
 /**
- * Tracks the highest request latency that has occurred at least twice, because one slow response does not show that the machine is slow. As
- * an exception, the latest request counts even if its latency has not occurred again, but only for `newestCountsMs`.
+ * Tracks the highest request latency that has occurred at least twice, because one slow response does not
+ * show that the machine is slow. As an exception, the latest request counts even if its latency has not
+ * occurred again, but only for `newestCountsMs`.
  */
 export class RepeatedWaits {
   readonly #newestCountsMs: number;

@@ -1,7 +1,7 @@
 /**
- * Devices (dynamic resource allocation). `resource-claim/` creates ResourceClaims from pods' templates and frees unused ones;
- * `taint-eviction/` evicts pods from tainted devices. The rest of the feature is in `optional/devices/` in `apiserver`, `scheduler` and
- * `kubelet`; its kinds are in `api/src/kinds/resource/`.
+ * Devices (dynamic resource allocation). `resource-claim/` creates ResourceClaims from pods' templates and
+ * frees unused ones; `taint-eviction/` evicts pods from tainted devices. The rest of the feature is in
+ * `optional/devices/` in `apiserver`, `scheduler` and `kubelet`; its kinds are in `api/src/kinds/resource/`.
  */
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import type { Registration } from '../../registration.ts';

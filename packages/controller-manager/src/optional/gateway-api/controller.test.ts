@@ -95,7 +95,8 @@ test("GWAPI-2 kubelab's old CRDs are upgraded before any node is Ready, and CRDs
   const gateways = found(earlier.metadata.name);
   assert.equal(gateways.metadata.annotations?.[release], 'v1.6.1');
   assert.ok(gateways.spec.versions[0]?.schema?.openAPIV3Schema?.properties?.spec?.properties?.tls);
-  // The controller also installs the ListenerSet CRD, which was missing from the earlier set of CRDs (edition 2).
+  // The controller also installs the ListenerSet CRD, which was missing from the earlier set of CRDs (edition
+  // 2).
   assert.equal(found('listenersets.gateway.networking.k8s.io').metadata.annotations?.[release], 'v1.6.1');
 });
 

@@ -1,6 +1,7 @@
 /**
- * Gateway API installer — installs the Gateway and route CRDs, and the GatewayClass `kubelab`, in a new cluster. This is done once, so
- * that they are not restored after a user has deleted or replaced them. CRDs that an earlier version installed are updated.
+ * Gateway API installer — installs the Gateway and route CRDs, and the GatewayClass `kubelab`, in a new
+ * cluster. This is done once, so that they are not restored after a user has deleted or replaced them. CRDs
+ * that an earlier version installed are updated.
  * Reads: namespaces, nodes, the Gateway CRD (cache). Writes: customresourcedefinitions, gatewayclasses,
  * a marker annotation on kube-system.
  * Invariants
@@ -25,11 +26,14 @@ import { GROUP } from './schema.ts';
 
 const SYSTEM = 'kube-system';
 const INSTALLED = 'gateway.kubelab.dev/definitions-installed';
-/** Increment this whenever a definition changes. An outdated CRD would silently drop new fields, including access controls. */
+/**
+ * Increment this whenever a definition changes. An outdated CRD would silently drop new fields, including
+ * access controls.
+ */
 export const EDITION = 5;
 /**
- * Use kubectl's field manager name, so that a user can later replace these CRDs with upstream's using `kubectl apply --server-side`,
- * without a conflict.
+ * Use kubectl's field manager name, so that a user can later replace these CRDs with upstream's using
+ * `kubectl apply --server-side`, without a conflict.
  */
 const FIELD_MANAGER = 'kubectl';
 
@@ -68,10 +72,12 @@ export function gatewayApiInstaller({ client, informers, events }: ControllerDep
       const system = namespaces.get(name);
       const installed = editionOf(system?.metadata.annotations?.[INSTALLED]);
       if (system === undefined || installed >= EDITION) return done;
-      // Wait for a Ready node: the definitions are not needed earlier, and the API server is busy while a lab starts.
+      // Wait for a Ready node: the definitions are not needed earlier, and the API server is busy while a lab
+      // starts.
       if (installed === 0 && !nodes.list().some(isNodeReady)) return done;
       await installDefinitions(installed);
-      // Creating the GatewayClass fails if the API server does not serve that kind yet. The work queue then retries the key.
+      // Creating the GatewayClass fails if the API server does not serve that kind yet. The work queue then
+      // retries the key.
       if (installed === 0) await ifFree(() => client.create(GatewayClass, CLASS));
       const patch = { metadata: { annotations: { [INSTALLED]: String(EDITION) } } }; // GWAPI-1
       await client.patch(Namespace, refOf(system), patch, { type: 'merge' });
@@ -98,7 +104,10 @@ export function gatewayApiInstaller({ client, informers, events }: ControllerDep
   }
 }
 
-/** Parses the edition (the version of the installed CRDs) from the annotation. Edition 1 was recorded as `true`. */
+/**
+ * Parses the edition (the version of the installed CRDs) from the annotation. Edition 1 was recorded as
+ * `true`.
+ */
 function editionOf(annotation: string | undefined): number {
   if (annotation === undefined) return 0;
   return annotation === 'true' ? 1 : Number(annotation);

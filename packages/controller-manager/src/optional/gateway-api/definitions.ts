@@ -41,7 +41,9 @@ interface Kind {
   readonly versions: readonly string[];
   readonly spec: Schema;
   readonly status?: Schema;
-  /** Maps each `kubectl get` column to its JSON path, in display order. The Age column is added at the end. */
+  /**
+   * Maps each `kubectl get` column to its JSON path, in display order. The Age column is added at the end.
+   */
   readonly columns?: Readonly<Record<string, string>>;
 }
 
@@ -51,7 +53,10 @@ const count: Schema = { type: 'integer', format: 'int32' };
 const address = (isFound: boolean) =>
   object({ type: text(253, { default: 'IPAddress' }), [isFound ? 'value!' : 'value']: text(253) });
 const statusOf = (condition: string) => `.status.conditions[?(@.type=="${condition}")].status`;
-/** Builds the schema of a namespace selection. Its `from` field must be one of `ways`, and defaults to `usual`. */
+/**
+ * Builds the schema of a namespace selection. Its `from` field must be one of `ways`, and defaults to
+ * `usual`.
+ */
 const namespacesFrom = (ways: readonly string[], usual: string) =>
   object({ from: oneOf(ways, usual), selector: labelSelector }, { default: { from: usual } });
 
@@ -219,10 +224,16 @@ const backendTlsPolicy: Kind = {
   status: object({ 'ancestors!': list(object({ 'ancestorRef!': parentReference, ...verdict }), 16) }),
 };
 
-/** The annotation that names the Gateway API release from whose standard channel these CRDs are taken. Other controllers require it. */
+/**
+ * The annotation that names the Gateway API release from whose standard channel these CRDs are taken. Other
+ * controllers require it.
+ */
 const BUNDLE_VERSION = 'gateway.networking.k8s.io/bundle-version';
 
-/** kubelab's own CRDs for the Gateway API. They can be replaced with the upstream CRDs, which have more kinds and all fields. */
+/**
+ * kubelab's own CRDs for the Gateway API. They can be replaced with the upstream CRDs, which have more kinds
+ * and all fields.
+ */
 export const definitions = [
   gatewayClass,
   gateway,

@@ -73,7 +73,10 @@ const FILTER_FIELDS: Readonly<Record<string, string>> = {
   CORS: 'cors',
 };
 
-/** Returns the schema of a filter. It has the filter types that all routes support, plus the route-specific ones in `own`. */
+/**
+ * Returns the schema of a filter. It has the filter types that all routes support, plus the route-specific
+ * ones in `own`.
+ */
 export function filterWith(own: Readonly<Record<string, Schema>>): Schema {
   const fields: typeof own = {
     requestHeaderModifier: headerModifier,

@@ -1,6 +1,7 @@
 /**
- * The Gateway API. `controller.ts` installs the CustomResourceDefinitions in `definitions.ts`; the other files are their schemas.
- * The data plane is `optional/gateway-api/` in `ingress`. Each part is registered in its package's `optional/parts.ts`.
+ * The Gateway API. `controller.ts` installs the CustomResourceDefinitions in `definitions.ts`; the other
+ * files are their schemas. The data plane is `optional/gateway-api/` in `ingress`. Each part is registered in
+ * its package's `optional/parts.ts`.
  */
 import type { Registration } from '../../registration.ts';
 import { gatewayApiInstaller } from './controller.ts';

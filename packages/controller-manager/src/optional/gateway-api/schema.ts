@@ -40,7 +40,9 @@ export function object(fields: Readonly<Record<string, Schema>>, more: Schema = 
   return { type: 'object', properties, ...(required.length === 0 ? {} : { required }), ...more };
 }
 
-/** Builds a list schema. Without `keys` the list is atomic; with `keys` its items are merged by those keys. */
+/**
+ * Builds a list schema. Without `keys` the list is atomic; with `keys` its items are merged by those keys.
+ */
 export function list(items: Schema, maxItems: number, keys: readonly string[] = []): Schema {
   const merged =
     keys.length === 0
@@ -93,7 +95,10 @@ const condition = object({
 });
 export const conditions = list(condition, 8, ['type']);
 
-/** Builds the schema of a condition list. Its default contains one condition for each of `types`, with the reason Pending. */
+/**
+ * Builds the schema of a condition list. Its default contains one condition for each of `types`, with the
+ * reason Pending.
+ */
 export const pendingConditions = (...types: readonly string[]): Schema => ({
   ...conditions,
   default: types.map((type) => ({

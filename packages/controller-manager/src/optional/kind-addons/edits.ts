@@ -1,6 +1,6 @@
 /**
- * Pure functions that detect edits to the add-ons of a kind cluster. They return an event message for each edit that kubelab's built-in
- * components ignore.
+ * Pure functions that detect edits to the add-ons of a kind cluster. They return an event message for each
+ * edit that kubelab's built-in components ignore.
  */
 import {
   BUILT_IN_CONTAINER,
@@ -49,8 +49,8 @@ const REASONS: ReadonlyMap<string, string> = new Map([
   ['kube-proxy', 'the built-in kube-proxy is configured when the cluster is created'],
   ['kubeadm-config', 'kubelab does not use kubeadm'],
   ['kubelet-config', 'kubelab does not use kubeadm'],
-  // Edits to the CoreDNS ConfigMap are reported here only if the nodes are hollow. On real nodes, the DNS server itself reports the
-  // unsupported parts of a Corefile.
+  // Edits to the CoreDNS ConfigMap are reported here only if the nodes are hollow. On real nodes, the DNS
+  // server itself reports the unsupported parts of a Corefile.
   ['coredns', 'hollow nodes run no DNS server'],
 ]);
 
@@ -61,7 +61,8 @@ export function ignoredConfigEdit(
 ): string | undefined {
   const reason = REASONS.get(name);
   if (reason === undefined || semanticEqual(before.data, data)) return undefined;
-  // Only a kube-proxy that runs in its pods has a kubeconfig in the ConfigMap, and such a kube-proxy reads it.
+  // Only a kube-proxy that runs in its pods has a kubeconfig in the ConfigMap, and such a kube-proxy reads
+  // it.
   if (before.data?.['kubeconfig.conf'] !== undefined) return undefined;
   return name === 'coredns' && !isHollow() ? undefined : `The change has no effect, because ${reason}.`;
 }

@@ -1,6 +1,7 @@
 /**
- * FAULT-2: causes a real conflict by changing the object just before the operator writes it. The server then rejects the operator's write.
- * The change also produces a watch event, which operators may rely on after a conflict.
+ * FAULT-2: causes a real conflict by changing the object just before the operator writes it. The server then
+ * rejects the operator's write. The change also produces a watch event, which operators may rely on after a
+ * conflict.
  */
 import type { KubeObject } from '@kubelab/api';
 import { harmless } from '@kubelab/component-base/errors';

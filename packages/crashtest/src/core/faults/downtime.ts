@@ -1,6 +1,6 @@
 /**
- * The `downtime` fault makes the operator miss a change. It stops the operator just before the change would reach it, and restarts the
- * operator after the change has been overwritten.
+ * The `downtime` fault makes the operator miss a change. It stops the operator just before the change would
+ * reach it, and restarts the operator after the change has been overwritten.
  */
 import { hasBlockingWebhook, type Span } from '../run.ts';
 import { spanText } from '../words.ts';

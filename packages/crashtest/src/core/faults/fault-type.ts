@@ -1,4 +1,7 @@
-/** The interface that a fault type implements, and the interfaces that the planner and the injector provide to it. */
+/**
+ * The interface that a fault type implements, and the interfaces that the planner and the injector provide to
+ * it.
+ */
 import type { KubeObject, ResourceType } from '@kubelab/api';
 import type { Outcome, Step } from '../outcome.ts';
 import type { Moment, Write } from '../run.ts';
@@ -11,10 +14,16 @@ export interface FaultType<F> {
   atChange?(change: ExternalChange): Candidate<F> | undefined;
   /** Plans trials from a whole baseline run, rather than from a single write or change. */
   inRun?(outcome: Outcome): Candidate<F>[];
-  /** Returns a note for the report if this fault type cannot be injected into the operator. Its trials are then dropped. */
+  /**
+   * Returns a note for the report if this fault type cannot be injected into the operator. Its trials are
+   * then dropped.
+   */
   whyImpossible?(operator: OperatorFacts): string | undefined;
   inject(fault: F, injection: Injection): FaultHooks;
-  /** Describes the fault in one sentence for the report. The sentence omits its subject, which is the operator. */
+  /**
+   * Describes the fault in one sentence for the report. The sentence omits its subject, which is the
+   * operator.
+   */
   describe(fault: F): string;
   /** Returns a key that distinguishes trials of this type with the same `at`. */
   variantOf?(fault: F): string;
@@ -31,8 +40,9 @@ export interface Candidate<F> {
 }
 
 /**
- * Estimates of how likely a trial is to find a bug, where a lower value means more likely. They only affect which trials get to run within
- * the time budget. A trial's rank is one of these values plus the penalties in `plan.ts`.
+ * Estimates of how likely a trial is to find a bug, where a lower value means more likely. They only affect
+ * which trials get to run within the time budget. A trial's rank is one of these values plus the penalties in
+ * `plan.ts`.
  */
 export const RANK = { best: 0, high: 1, good: 2, medium: 3, low: 4, lowest: 5 } as const;
 
@@ -41,8 +51,8 @@ export interface PendingWrite {
   readonly at: Moment;
   readonly subresource: string;
   /**
-   * The number of earlier operator writes to this object. The fault uses this count to recognize the write to target, because the fields
-   * that a write changes are not known in advance.
+   * The number of earlier operator writes to this object. The fault uses this count to recognize the write to
+   * target, because the fields that a write changes are not known in advance.
    */
   readonly earlierWrites: number;
 }
@@ -64,7 +74,10 @@ export interface OperatorWrite {
   readonly isWatched: boolean;
   /** Whether the operator writes nothing more until the workload's next step. */
   readonly isLast: boolean;
-  /** Added to the trial's rank. It is 0 for the writes at which an interruption is most likely to expose a bug. */
+  /**
+   * Added to the trial's rank. It is 0 for the writes at which an interruption is most likely to expose a
+   * bug.
+   */
   readonly penalty: number;
 }
 
@@ -75,8 +88,8 @@ export interface ExternalChange {
   readonly isWorkloadStep: boolean;
   readonly isWatched: boolean;
   /**
-   * A penalty that is added to the trial's rank, so that the trial runs later. Changes that are most likely to expose a bug when the
-   * operator misses them have a penalty of 0.
+   * A penalty that is added to the trial's rank, so that the trial runs later. Changes that are most likely
+   * to expose a bug when the operator misses them have a penalty of 0.
    */
   readonly penalty: number;
 }
@@ -89,8 +102,8 @@ export interface OperatorFacts {
 }
 
 /**
- * The phase of a fault. An `armed` fault is waiting for its trigger. An `active` fault is delaying something or keeping the operator down.
- * The fault is `over` once the trial has released it.
+ * The phase of a fault. An `armed` fault is waiting for its trigger. An `active` fault is delaying something
+ * or keeping the operator down. The fault is `over` once the trial has released it.
  */
 export type Phase = 'armed' | 'active' | 'over';
 
@@ -106,7 +119,10 @@ export interface Injection {
   readonly writtenResources: ReadonlySet<string>;
   /** How long ago the operator sent its last request. */
   readonly idleMs: number;
-  /** Whether a write has failed since the fault began. The trial then waits longer, because operators retry after a delay. */
+  /**
+   * Whether a write has failed since the fault began. The trial then waits longer, because operators retry
+   * after a delay.
+   */
   hasSeenError: boolean;
   begin(phase: Exclude<Phase, 'armed'>): void;
   /** Begins the given phase, and then kills the operator. */
@@ -114,8 +130,8 @@ export interface Injection {
   /** Reports whether a watch starts from a revision older than the change at `fault.at`. */
   isBehind(watch: ApiRequest): boolean;
   /**
-   * Returns the phase of the fault that applies to a watch. If the watch has pending events, this first waits to learn whether one of them
-   * triggers the fault.
+   * Returns the phase of the fault that applies to a watch. If the watch has pending events, this first waits
+   * to learn whether one of them triggers the fault.
    */
   phaseFor(watch: ApiRequest, isStart: boolean): Promise<Phase>;
   /** Delays the delivery of a watch event or a list response. The trial counts the delay as activity. */
@@ -142,27 +158,36 @@ export interface FaultHooks {
   /** Called when the object change that `fault.at` identifies is observed. */
   onMoment?(): void;
   /**
-   * Called when the operator's write at `fault.at` has been committed. If a fault defines this hook, the operator gets no response to that
-   * write.
+   * Called when the operator's write at `fault.at` has been committed. If a fault defines this hook, the
+   * operator gets no response to that write.
    */
   onCommitted?(): void;
   /** Called for every request, which is held until this returns. */
   beforeRequest?(request: ApiRequest, body: Buffer): Promise<void>;
   /** Called before a write is forwarded to the API server, but only while the fault is armed. */
   beforeGuardedWrite?(write: GuardedWrite): Promise<void>;
-  /** Called for a list request that allows a stale response (`resourceVersion=0`). May modify the request's query. */
+  /**
+   * Called for a list request that allows a stale response (`resourceVersion=0`). May modify the request's
+   * query.
+   */
   onCachedList?(request: ApiRequest): void;
   /** Called when a watch starts and before each batch of its events. */
   onEvents?(watch: ApiRequest, isStart: boolean): Promise<Delivery>;
   /**
-   * Called if the cluster has stopped changing but the fault has not been triggered yet. The trial checks for this twice: after the change
-   * that `fault.until` identifies, and after the workload has finished.
+   * Called if the cluster has stopped changing but the fault has not been triggered yet. The trial checks for
+   * this twice: after the change that `fault.until` identifies, and after the workload has finished.
    */
   onQuiet?(): void;
-  /** The resource whose changes the operator does not see while the fault is active, although it sees those of other resources. */
+  /**
+   * The resource whose changes the operator does not see while the fault is active, although it sees those of
+   * other resources.
+   */
   readonly hiddenResource?: string;
   /** If true, the operator is not restarted while the fault is active. */
   readonly keepsOperatorDown?: boolean;
-  /** If true, the operator still sees deleted objects while the fault is active, so it may briefly recreate their dependents. */
+  /**
+   * If true, the operator still sees deleted objects while the fault is active, so it may briefly recreate
+   * their dependents.
+   */
   readonly showsDeletedObjects?: boolean;
 }

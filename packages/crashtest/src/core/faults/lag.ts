@@ -7,8 +7,8 @@ const SLOW_EVENT_MS = 100;
 
 export const lag: FaultType<{ readonly type: 'lag'; readonly at: Moment }> = {
   atWrite({ at, write, isWatched, isDuplicable }) {
-    // An operator that does not see its own write may repeat it. The server only rejects the repetition if the write has a
-    // `resourceVersion`, or creates an object with a fixed name.
+    // An operator that does not see its own write may repeat it. The server only rejects the repetition if
+    // the write has a `resourceVersion`, or creates an object with a fixed name.
     const isUnprotected = at.action === 'create' ? isDuplicable : !write.isGuarded;
     const rank = at.action === 'create' ? RANK.best : at.action === 'update' ? RANK.good : RANK.high;
     return isWatched ? { fault: { type: 'lag', at }, rank, isLikely: isUnprotected } : undefined;
@@ -27,9 +27,9 @@ export const lag: FaultType<{ readonly type: 'lag'; readonly at: Moment }> = {
       }
       if (isStart || injection.phase !== 'active' || !injection.writtenResources.has(watch.resource))
         return 'deliver';
-      // This watch is not the lagging one, but the operator writes to its resource. Deliver its events one at a time, so that the operator
-      // sees every intermediate state. This matters because operators often compare two caches, for example to check that a child object
-      // listed in its owner's status exists.
+      // This watch is not the lagging one, but the operator writes to its resource. Deliver its events one at
+      // a time, so that the operator sees every intermediate state. This matters because operators often
+      // compare two caches, for example to check that a child object listed in its owner's status exists.
       await injection.delayEvent(SLOW_EVENT_MS);
       return 'deliver-one';
     },

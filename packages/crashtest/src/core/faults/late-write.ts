@@ -1,4 +1,7 @@
-/** Delays one of the operator's writes before it reaches the API server, so that other controllers and the workload write first. */
+/**
+ * Delays one of the operator's writes before it reaches the API server, so that other controllers and the
+ * workload write first.
+ */
 import { isWorkloadStep } from '../outcome.ts';
 import { actionText } from '../words.ts';
 import { type FaultType, isPendingWrite, type PendingWrite, RANK } from './fault-type.ts';
@@ -7,7 +10,8 @@ type LateWrite = { readonly type: 'late-write' } & PendingWrite;
 
 export const lateWrite: FaultType<LateWrite> = {
   atWrite({ at, write: { subresource }, earlierWrites, laterSteps }) {
-    // Delaying the write only matters if another client later changes the same object, or if the workload has further steps.
+    // Delaying the write only matters if another client later changes the same object, or if the workload has
+    // further steps.
     const others = laterSteps.filter(({ write }) => write === undefined);
     const isContested = others.some(({ moment }) => moment.object === at.object);
     if (!isContested && !others.some(isWorkloadStep)) return undefined;

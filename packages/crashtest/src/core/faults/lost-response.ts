@@ -6,8 +6,8 @@ import { type FaultType, RANK } from './fault-type.ts';
 export const lostResponse: FaultType<{ readonly type: 'lost-response'; readonly at: Moment }> = {
   atWrite: ({ at, isDuplicable, penalty }) => ({
     fault: { type: 'lost-response', at },
-    // Inject this fault first into create requests with a generated name, because retrying one creates a duplicate. Most other writes are
-    // safe to retry.
+    // Inject this fault first into create requests with a generated name, because retrying one creates a
+    // duplicate. Most other writes are safe to retry.
     rank: isDuplicable ? RANK.high : RANK.medium + penalty,
   }),
   inject: (_, injection) => ({

@@ -1,6 +1,6 @@
 /**
- * Restarts the operator, and delays its initial list of one kind so that this list completes last. Kubernetes does not guarantee any order
- * between lists of different kinds.
+ * Restarts the operator, and delays its initial list of one kind so that this list completes last. Kubernetes
+ * does not guarantee any order between lists of different kinds.
  */
 import type { Outcome } from '../outcome.ts';
 import type { Moment } from '../run.ts';
@@ -11,8 +11,8 @@ import { type FaultType, type Injection, RANK } from './fault-type.ts';
 export interface SlowList {
   readonly type: 'slow-list';
   /**
-   * The write after which the operator is killed. If `isSettled` is true, the operator is instead killed after the workload has finished,
-   * as in the `restart` fault.
+   * The write after which the operator is killed. If `isSettled` is true, the operator is instead killed
+   * after the workload has finished, as in the `restart` fault.
    */
   readonly at: Moment;
   readonly isSettled: boolean;
@@ -20,8 +20,8 @@ export interface SlowList {
 }
 
 /**
- * The delayed list response is sent once the operator has made no request for this long. It is shorter than the usual interval between
- * leader lease renewals.
+ * The delayed list response is sent once the operator has made no request for this long. It is shorter than
+ * the usual interval between leader lease renewals.
  */
 const IDLE_MS = 1000;
 const DELAY_MS_MAX = 5000;
@@ -32,8 +32,8 @@ export const slowList: FaultType<SlowList> = {
     const own = outcome.steps.filter(
       ({ write, change }) => write && change.atMs >= outcome.run.workloadMs[0],
     );
-    // Plan one operator restart during the workload and one after it. While the response to its list request is delayed, a restarted
-    // operator may fail to resume unfinished work, or may redo finished work.
+    // Plan one operator restart during the workload and one after it. While the response to its list request
+    // is delayed, a restarted operator may fail to resume unfinished work, or may redo finished work.
     const halfDone = (own.find(({ moment }) => moment.action === 'create') ?? own[0])?.moment;
     const restarts = [
       { at: outcome.lastStep, isSettled: true },
@@ -51,11 +51,13 @@ export const slowList: FaultType<SlowList> = {
     const kill = () => injection.killOperator('over');
     let delay: Promise<void> | undefined;
     return {
-      // During the workload, kill the operator in `onMoment` rather than in `onCommitted`. `onCommitted` is called one round trip later,
-      // when another goroutine or thread of the operator may already have finished the work.
+      // During the workload, kill the operator in `onMoment` rather than in `onCommitted`. `onCommitted` is
+      // called one round trip later, when another goroutine or thread of the operator may already have
+      // finished the work.
       ...(fault.isSettled ? { onQuiet: kill } : { onMoment: kill }),
       async beforeRequest({ verb, resource, query }) {
-        // A watch without a starting `resourceVersion` is treated as a list, because it also returns the existing objects.
+        // A watch without a starting `resourceVersion` is treated as a list, because it also returns the
+        // existing objects.
         const isList =
           verb === 'list' ||
           (verb === 'watch' && (isOn(query, 'sendInitialEvents') || !isOn(query, 'resourceVersion')));
@@ -76,10 +78,12 @@ async function untilIdle(injection: Injection): Promise<void> {
 }
 
 /**
- * Ranks the resources whose list request could be delayed. A resource qualifies if the operator watches it and it has objects.
+ * Ranks the resources whose list request could be delayed. A resource qualifies if the operator watches it
+ * and it has objects.
  *
- * Custom resources that rarely change rank first, because they usually hold configuration. Ties go to the resource that the operator lists
- * last, because operators often wait only for their first few list responses.
+ * Custom resources that rarely change rank first, because they usually hold configuration. Ties go to the
+ * resource that the operator lists last, because operators often wait only for their first few list
+ * responses.
  */
 function listedResources({ run, steps }: Outcome): { resource: string; rank: number; isLikely: boolean }[] {
   const watched = [...run.reads].flatMap((read) => /^watch (.*)/.exec(read)?.[1] ?? []);

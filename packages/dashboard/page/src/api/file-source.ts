@@ -2,7 +2,10 @@ import { parseApiPath } from '@kubelab/inspect/api-path';
 import { answerFrom, decodeRecording, refusal, Replay } from '@kubelab/inspect/recording';
 import type { Source } from './source.ts';
 
-/** Creates a source that reads the recording embedded in the HTML file. `packed` is the recording, gzipped and base64-encoded. */
+/**
+ * Creates a source that reads the recording embedded in the HTML file. `packed` is the recording, gzipped and
+ * base64-encoded.
+ */
 export async function fileSource(packed: string): Promise<Required<Source>> {
   const binary = atob(packed);
   const bytes = new Uint8Array(binary.length).map((_, index) => binary.charCodeAt(index));
@@ -18,8 +21,8 @@ export async function fileSource(packed: string): Promise<Required<Source>> {
         method === 'GET' ? answerFrom(replay, path, accept) : refusal(405, 'A recording cannot be changed.');
       return { code, text: JSON.stringify(body) };
     },
-    // In a recording, a log stream delivers all its lines at once, and a watch delivers no events. Both streams then stay open, because the
-    // UI reopens a stream that ends.
+    // In a recording, a log stream delivers all its lines at once, and a watch delivers no events. Both
+    // streams then stay open, because the UI reopens a stream that ends.
     open(_, url, { onData }) {
       const [path = '', search] = url.split('?');
       const { namespace, name, subresource } = parseApiPath(path) ?? {};

@@ -40,8 +40,8 @@ export async function askText(path: string, ask: Ask = {}): Promise<string> {
   if (code < 300) return text;
   const status = statusOf(text);
   if (code === NO_KEY) {
-    // A 401 without a `reason` comes from the dashboard and means that the access key is missing. A 401 from the API server has a `reason`,
-    // and concerns the user's token.
+    // A 401 without a `reason` comes from the dashboard and means that the access key is missing. A 401 from
+    // the API server has a `reason`, and concerns the user's token.
     if (status?.reason === undefined) onNoKey();
     else throw new ApiError(NO_KEY, { ...status, message: TOKEN_ENDED }, text);
   }

@@ -62,7 +62,10 @@ const REFUSED_RETRY_MS = 15_000;
 const NO_WATCH = /does not allow this method|watch is not supported/;
 const POLL_MS = 2000;
 const REFUSALS = [401, 403];
-/** Keep watching a list this long after it is no longer shown, because users often go back to the previous view. */
+/**
+ * Keep watching a list this long after it is no longer shown, because users often go back to the previous
+ * view.
+ */
 const LINGER_MS = 5000;
 
 /** Returns the items of a list, or the rows of a Table. */

@@ -9,7 +9,10 @@ const ATTEMPTS_MAX = 3;
 /** Read for each request, because another tab may have signed in or switched the user. */
 const session = () => localStorage.getItem(SESSION_NAME) ?? 'none';
 
-/** The UI's only WebSocket. It connects when the first stream needs it, and reconnects when the connection was lost. */
+/**
+ * The UI's only WebSocket. It connects when the first stream needs it, and reconnects when the connection was
+ * lost.
+ */
 class Channel {
   #socket: WebSocket | undefined;
   readonly #streams = new Map<number, StreamHandlers>();
@@ -79,8 +82,8 @@ class Channel {
 const channel = new Channel();
 
 /**
- * A browser opens six connections to a server, and reads of the API hang while etcd has no quorum. One connection
- * stays free, so that the user can see the outage and end it.
+ * A browser opens six connections to a server, and reads of the API hang while etcd has no quorum. One
+ * connection stays free, so that the user can see the outage and end it.
  */
 const apiReads = new Semaphore(5);
 

@@ -13,8 +13,8 @@ export interface Moment {
 export const moment = new Store<Moment | undefined>(undefined);
 
 /**
- * Reads a list or an object as it was at the etcd revision in `at`. A single object is read as a list with a field selector, because a get
- * request cannot ask for an exact revision.
+ * Reads a list or an object as it was at the etcd revision in `at`. A single object is read as a list with a
+ * field selector, because a get request cannot ask for an exact revision.
  */
 export async function kubeAt<T>(url: string, at: Moment | undefined, ask?: Ask): Promise<T> {
   const [path = '', search] = url.split('?');

@@ -1,6 +1,6 @@
 /**
- * Calls `look` now, and again after the delay in milliseconds that it returns, if any. Returns a function that
- * stops polling and aborts the signal.
+ * Calls `look` now, and again after the delay in milliseconds that it returns, if any. Returns a function
+ * that stops polling and aborts the signal.
  */
 export function poll(look: (signal: AbortSignal) => Promise<number | undefined>): () => void {
   const stop = new AbortController();

@@ -1,6 +1,9 @@
 import type { Replay } from '@kubelab/inspect/recording';
 
-/** Everything that the UI reads or changes goes through one source: a live lab, or the file that `kubelab record` has written. */
+/**
+ * Everything that the UI reads or changes goes through one source: a live lab, or the file that
+ * `kubelab record` has written.
+ */
 export interface Source {
   /** True for a recording. Views then hide everything that would change the lab or needs a running one. */
   readonly isReadOnly: boolean;

@@ -23,7 +23,10 @@ const RETRY_MS = 2000;
 
 const reviews = new Map<string, { readonly atMs: number; readonly isAllowed: Promise<boolean> }>();
 
-/** Returns the answer if no request is needed: a recording can only be read, and the administrator may do anything. */
+/**
+ * Returns the answer if no request is needed: a recording can only be read, and the administrator may do
+ * anything.
+ */
 function knownAnswer({ verb }: Action): boolean | undefined {
   if (source.isReadOnly) return READ_VERBS.has(verb);
   return session.value.hasToken ? undefined : true;

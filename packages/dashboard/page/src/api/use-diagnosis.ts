@@ -20,7 +20,9 @@ const READS_AT_ONCE = 3;
 
 type Question<T> = (read: Read, nowMs: number, readText: ReadText | undefined) => Promise<T>;
 
-/** Repeats the question that `key` identifies while the page is visible. Returns the latest answer or error. */
+/**
+ * Repeats the question that `key` identifies while the page is visible. Returns the latest answer or error.
+ */
 export function useDiagnosis<T>(key: string, ask: Question<T>): { found?: T; error?: string } {
   const [result, setResult] = useState<{ key: string; found?: T; error?: string }>();
   const at = useStore(moment);
@@ -43,7 +45,8 @@ export function useDiagnosis<T>(key: string, ask: Question<T>): { found?: T; err
         };
         const readText: ReadText = (path) => inTurn(TIMEOUT_MS.text, (signal) => textAt(path, signal));
         const pastMs = at?.timeMs ?? source.replay?.endMs;
-        // Leases expire within seconds, so the clock of a browser on another machine would raise false alarms.
+        // Leases expire within seconds, so the clock of a browser on another machine would raise false
+        // alarms.
         const labTime = () =>
           inTurn(TIMEOUT_MS.json, (signal) => askJson<{ nowMs: number }>('/time', { signal }));
         const asking =

@@ -18,8 +18,8 @@ export type { Objects };
 const RETRY_MS = 2000;
 
 /**
- * Returns a collection's objects. Watches them while the dashboard shows the live state. If it shows a past revision, lists them at that
- * revision instead.
+ * Returns a collection's objects. Watches them while the dashboard shows the live state. If it shows a past
+ * revision, lists them at that revision instead.
  */
 export function useObjects<T extends KubeObject>(path: string | undefined, accept?: string): Objects<T> {
   return useObjectsAt(path, useStore(moment), accept);
@@ -43,7 +43,8 @@ export function useObjectsAt<T extends KubeObject>(
   }, [key, revision]);
 
   if (path === undefined || read?.key !== key) return NO_OBJECTS;
-  // The objects of the previous moment stay until the chosen one has been read, so that the view does not flicker.
+  // The objects of the previous moment stay until the chosen one has been read, so that the view does not
+  // flicker.
   return (read.revision === revision ? read.objects : { ...read.objects, isOld: true }) as Objects<T>;
 }
 

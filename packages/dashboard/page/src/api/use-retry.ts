@@ -2,7 +2,10 @@ import { useEffect, useState } from 'preact/hooks';
 
 const RETRY_MS = 2000;
 
-/** Returns a counter that increments periodically while `hasFailed` is true, so that an effect that depends on it is retried. */
+/**
+ * Returns a counter that increments periodically while `hasFailed` is true, so that an effect that depends on
+ * it is retried.
+ */
 export function useRetry(hasFailed: boolean): number {
   const [count, setCount] = useState(0);
   useEffect(() => {

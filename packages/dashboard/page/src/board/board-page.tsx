@@ -28,7 +28,9 @@ import { RecordedStopwatch, Stopwatches } from './stopwatch-card.tsx';
 import { type LeaseObject, type NodeObject, PATHS, type PodObject, type ServiceObject } from './types.ts';
 import { type Lit, Workloads } from './workloads.tsx';
 
-/** The start page: nodes with their pods, the control plane beside them, and a stopwatch when something fails. */
+/**
+ * The start page: nodes with their pods, the control plane beside them, and a stopwatch when something fails.
+ */
 export function BoardPage() {
   const nodes = useObjects<NodeObject>(PATHS.nodes);
   const pods = useObjects<PodObject>(PATHS.pods);
@@ -218,13 +220,19 @@ function useAllowed(isLive: boolean): Allowed {
 
 const NO_PODS: readonly PodObject[] = [];
 
-/** Returns the nodes' members by name. They keep their identity until one changes, so that no node is re-rendered. */
+/**
+ * Returns the nodes' members by name. They keep their identity until one changes, so that no node is
+ * re-rendered.
+ */
 function useMembers(lab: Lab | undefined): ReadonlyMap<string, Member> {
   const nodes = lab?.members.filter(({ kind }) => kind === 'node') ?? [];
   return useMemo(() => new Map(nodes.map((member) => [member.name, member])), [JSON.stringify(nodes)]);
 }
 
-/** Groups pods by node. If a node's pods have not changed, its previous array is reused, so that the node is not re-rendered. */
+/**
+ * Groups pods by node. If a node's pods have not changed, its previous array is reused, so that the node is
+ * not re-rendered.
+ */
 function useGroups(pods: readonly PodObject[]): ReadonlyMap<string, readonly PodObject[]> {
   const last = useRef<ReadonlyMap<string, readonly PodObject[]>>(new Map());
   return useMemo(() => {

@@ -80,8 +80,8 @@ function shortName(pod: PodObject): string {
 const LINGER_MS = 260;
 
 /**
- * Returns the items plus any that were just removed, so that their removal can be animated. `isNew` marks items that were added after the
- * first render.
+ * Returns the items plus any that were just removed, so that their removal can be animated. `isNew` marks
+ * items that were added after the first render.
  */
 function useExitAnimation(items: readonly PodObject[]) {
   const last = useRef(items);

@@ -23,8 +23,8 @@ export function FirstSteps() {
     setStarting(true);
     notifyOnError(() => applyDemo().finally(() => setStarting(false)));
   };
-  // Hide the demo in a lesson lab, because a lesson starts its own pods. Also hide it until the dashboard knows whether this is a lesson
-  // lab.
+  // Hide the demo in a lesson lab, because a lesson starts its own pods. Also hide it until the dashboard
+  // knows whether this is a lesson lab.
   if (!isLive || members === undefined || members.some(isLessonNode)) return null;
   return (
     <section class="card demo">

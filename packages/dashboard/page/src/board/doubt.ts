@@ -5,7 +5,10 @@ import type { Objects } from '../api/use-objects.ts';
 
 const LAST_KNOWN = 'The board shows the last known state.';
 
-/** Returns what to say instead of the cluster's summary, if the board does not show the cluster's current state. */
+/**
+ * Returns what to say instead of the cluster's summary, if the board does not show the cluster's current
+ * state.
+ */
 export function doubtOf(
   lab: Lab | undefined,
   nodes: Objects<unknown>,

@@ -84,7 +84,8 @@ export function KillOrStart({ member }: { member: Member }) {
 
 /** Returns the actions that are available in the current state of a node or component. */
 export function memberActions(member: Member): MenuItem[] {
-  // A lesson cannot continue if the node that it runs on fails. For that node, the menu offers only recovery actions.
+  // A lesson cannot continue if the node that it runs on fails. For that node, the menu offers only recovery
+  // actions.
   const mayFail = !isLessonNode(member);
   const mayHalt = mayFail && member.state === 'running';
   const available: readonly (readonly [Operation, boolean])[] = [

@@ -51,7 +51,10 @@ export function PodCard({ pod, node, onClose }: { pod: PodObject; node: NodeObje
   );
 }
 
-/** Shows the details of one node. The card always lists the node's pods by name, even if the board is too crowded to show pod names. */
+/**
+ * Shows the details of one node. The card always lists the node's pods by name, even if the board is too
+ * crowded to show pod names.
+ */
 export function NodeCard(props: NodeProps & Closable) {
   const { node, pods, arePodsKnown, lit, onPick, onClose } = props;
   const { name } = node.metadata;

@@ -22,7 +22,10 @@ function dismissStopwatch(only: string): void {
   attempt(() => localStorage.setItem(KEY, closed.value.join(' ')));
 }
 
-/** Shows the lab's stopwatch for the latest fault, and for earlier ones from which the cluster is still recovering. */
+/**
+ * Shows the lab's stopwatch for the latest fault, and for earlier ones from which the cluster is still
+ * recovering.
+ */
 export function Stopwatches() {
   const { list, readMs } = useStore(timings);
   const [hidden, isKnown] = [useStore(closed), useStore(lab)?.error === undefined];

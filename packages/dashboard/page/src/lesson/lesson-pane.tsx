@@ -11,7 +11,10 @@ import { LessonText, type Typist } from './lesson-text.tsx';
 import { type Learn, useLearn, useLessonView } from './tutor.ts';
 
 const RESET_WARNING = `This resets the cluster, and moves your files in the lab to ${EARLIER_FILES}.`;
-/** After a press, the buttons that change the page ignore clicks for this long, so that a double click moves one page. */
+/**
+ * After a press, the buttons that change the page ignore clicks for this long, so that a double click moves
+ * one page.
+ */
 const DOUBLE_CLICK_MS = 700;
 
 /** The lesson and its terminal, which stay visible next to every view. */
@@ -256,7 +259,9 @@ function Controls({ lesson, learn }: { lesson: CurrentLesson; learn: Learn }) {
   );
 }
 
-/** Shown when the lesson's node is down. The UI cannot cause this, but a command on the user's machine can. */
+/**
+ * Shown when the lesson's node is down. The UI cannot cause this, but a command on the user's machine can.
+ */
 function NodeAway({ node: { name, state } }: { node: Member }) {
   const operation = state === 'down' ? 'start' : state === 'paused' ? 'resume' : 'reconnect';
   return (

@@ -78,8 +78,8 @@ function LessonTerminal({
       const leaves = leavingKeys(terminal);
       terminal.attachCustomKeyEventHandler((event) => !leaves(event) && !isPasteKey(event));
       terminal.onData((text) => ['\r', CTRL_C].includes(text) && setRefused(false));
-      // Ask for confirmation before leaving the page if an editor is open in the terminal, because leaving would kill the shell and lose
-      // unsaved changes. An active alternate screen indicates an open editor.
+      // Ask for confirmation before leaving the page if an editor is open in the terminal, because leaving
+      // would kill the shell and lose unsaved changes. An active alternate screen indicates an open editor.
       const ask = (event: Event) =>
         void (terminal.buffer.active.type === 'alternate' && event.preventDefault());
       addEventListener('beforeunload', ask, { signal: closing.signal });
@@ -119,7 +119,10 @@ function LessonTerminal({
   );
 }
 
-/** Types a command and returns true, unless it would end up in an editor, another program or a half-typed line. */
+/**
+ * Types a command and returns true, unless it would end up in an editor, another program or a half-typed
+ * line.
+ */
 async function runAtPrompt(terminal: Terminal, command: string, interrupts: boolean): Promise<boolean> {
   const settle = () => new Promise((resolve) => setTimeout(resolve, SETTLE_MS));
   terminal.focus();
@@ -145,8 +148,8 @@ function isAtEmptyPrompt({ buffer: { active } }: Terminal): boolean {
 }
 
 /**
- * Returns a function that reports whether a key moves the focus out of the terminal. Shift+Tab always does. So
- * does Tab if the user has just arrived with Tab, so that the keyboard can reach the rest of the page.
+ * Returns a function that reports whether a key moves the focus out of the terminal. Shift+Tab always does.
+ * So does Tab if the user has just arrived with Tab, so that the keyboard can reach the rest of the page.
  */
 function leavingKeys({ textarea }: Terminal): (event: KeyboardEvent) => boolean {
   let lastPressed: string | undefined;
@@ -161,8 +164,8 @@ function leavingKeys({ textarea }: Terminal): (event: KeyboardEvent) => boolean 
 }
 
 /**
- * Reports whether the key is Ctrl+V, which the terminal lets the browser handle as a paste. This does not apply on a Mac, where Cmd+V
- * already pastes.
+ * Reports whether the key is Ctrl+V, which the terminal lets the browser handle as a paste. This does not
+ * apply on a Mac, where Cmd+V already pastes.
  */
 function isPasteKey({ ctrlKey, altKey, key }: KeyboardEvent): boolean {
   return ctrlKey && !altKey && key === 'v' && !navigator.userAgent.includes('Mac');

@@ -3,14 +3,17 @@ import { type ComponentChild, h } from 'preact';
 import { useState } from 'preact/hooks';
 import { Button } from '../shell/button.tsx';
 
-/** Runs a command in the lesson's terminal, after Ctrl+C if it `interrupts`. Undefined if the lab has no terminal. */
+/**
+ * Runs a command in the lesson's terminal, after Ctrl+C if it `interrupts`. Undefined if the lab has no
+ * terminal.
+ */
 export type Typist = ((command: string, interrupts: boolean) => void) | undefined;
 
 const COPIED_MS = 1200;
 
 /**
- * Renders a lesson's text from parsed elements, never from raw HTML. An element only gets the attributes that this function sets
- * explicitly.
+ * Renders a lesson's text from parsed elements, never from raw HTML. An element only gets the attributes that
+ * this function sets explicitly.
  */
 export function LessonText({ nodes, type }: { nodes: readonly TextNode[]; type: Typist }) {
   const draw = (node: TextNode): ComponentChild => {
@@ -35,7 +38,8 @@ function Code({ element, type }: { element: TextElement; type: Typist }) {
   const text = textOf(element);
   const runs = element.action !== 'copy' && type !== undefined;
   const act = ({ target }: Event) => {
-    // Ignore a click that finishes a text selection. A click on the button always counts, even if text is selected.
+    // Ignore a click that finishes a text selection. A click on the button always counts, even if text is
+    // selected.
     if (getSelection()?.isCollapsed === false && (target as Element).closest('button') === null) return;
     if (!runs)
       void navigator.clipboard.writeText(text).then(() => {

@@ -5,7 +5,10 @@ import { source, type Stream } from '../api/source.ts';
 const RETRY_MS = 1500;
 const OUTPUT_CHARACTERS_MAX = 4000;
 
-/** Returns the latest lesson state from the tutor process (`kubelab learn`), and an error message if the connection to it was lost. */
+/**
+ * Returns the latest lesson state from the tutor process (`kubelab learn`), and an error message if the
+ * connection to it was lost.
+ */
 export function useLessonView() {
   const [view, setView] = useState<LessonView>();
   const [lost, setLost] = useState<string>();

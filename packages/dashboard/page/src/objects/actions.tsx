@@ -1,4 +1,7 @@
-/** The buttons of an object's page. Every write names the object's UID, so it cannot hit a newer object of that name. */
+/**
+ * The buttons of an object's page. Every write names the object's UID, so it cannot hit a newer object of
+ * that name.
+ */
 import { fieldOf } from '@kubelab/inspect/recording';
 import { useState } from 'preact/hooks';
 import { ApiError, kube, mergePatch } from '../api/http.ts';

@@ -2,7 +2,10 @@ import { diagnose, gather, type Subject } from '@kubelab/inspect/why';
 import { useDiagnosis } from '../api/use-diagnosis.ts';
 import { Evidence, NextStep } from './evidence.tsx';
 
-/** Shows the result of `kubelab why`: a card for a problem, or a note if the object is healthy or was not examined. */
+/**
+ * Shows the result of `kubelab why`: a card for a problem, or a note if the object is healthy or was not
+ * examined.
+ */
 export function Explained({ subject }: { subject: Subject }) {
   const { found, error } = useDiagnosis(JSON.stringify(subject), async (read, nowMs, readText) => {
     const facts = await gather(read, subject, nowMs, readText);

@@ -15,7 +15,8 @@ export const kinds = new Store<readonly Kind[]>([]);
 export const kindsProblem = new Store<string | undefined>(undefined);
 
 /**
- * Refreshes the list of kinds from discovery. The result is not reused between calls, because custom resources may be added and removed.
+ * Refreshes the list of kinds from discovery. The result is not reused between calls, because custom
+ * resources may be added and removed.
  */
 export async function readKinds(): Promise<DiscoveredResources> {
   const discovered = await discoverResources((path) => kube(path));
@@ -33,7 +34,10 @@ export async function readKinds(): Promise<DiscoveredResources> {
   return discovered;
 }
 
-/** Identifies a kind, as in `pods` or `deployments.apps`. A custom resource can have the name of a built-in one. */
+/**
+ * Identifies a kind, as in `pods` or `deployments.apps`. A custom resource can have the name of a built-in
+ * one.
+ */
 export function idOf({ resource, group }: Pick<Kind, 'group' | 'resource'>): string {
   return group === '' ? resource : `${resource}.${group}`;
 }
@@ -78,7 +82,10 @@ export function objectOfParts(
   return { namespace: namespace === NONE ? undefined : namespace, name };
 }
 
-/** The sections into which the dashboard groups resource kinds. Any other kind goes into a section named after its API group. */
+/**
+ * The sections into which the dashboard groups resource kinds. Any other kind goes into a section named after
+ * its API group.
+ */
 const SECTIONS: readonly (readonly [title: string, resources: readonly string[]])[] = [
   [
     'Workloads',

@@ -36,7 +36,8 @@ export function NamespaceSelect({ value, hasAll = false, onChange }: Props) {
     onChange: (event: Event) => onChange((event.target as HTMLInputElement).value.trim()),
   };
 
-  // Without the list, the user can still enter a name. The field is uncontrolled, so that it keeps what is typed.
+  // Without the list, the user can still enter a name. The field is uncontrolled, so that it keeps what is
+  // typed.
   if (mayList === false || (!isLoaded && error !== undefined))
     return <input key={value} {...shared} type="search" placeholder="Namespace" defaultValue={value} />;
 

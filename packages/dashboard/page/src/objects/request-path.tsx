@@ -15,7 +15,9 @@ const MARKS = {
   unknown: { sign: '?', tone: 'starting' },
 } as const;
 
-/** Draws the result of `kubelab why POD --to URL`. The URL is part of the route, so that it can be linked to. */
+/**
+ * Draws the result of `kubelab why POD --to URL`. The URL is part of the route, so that it can be linked to.
+ */
 export function RequestTab({ from }: Props) {
   const { parts, query } = useStore(route);
   const to = query.get('to') ?? '';

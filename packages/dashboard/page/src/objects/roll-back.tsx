@@ -9,7 +9,10 @@ import { ChangeList } from './change-list.tsx';
 import type { AnyObject } from './kinds.ts';
 import { type ActionProps, kubectl, pathOfTarget, titleOf } from './target.ts';
 
-/** Does what `kubectl rollout undo` does: copies the template of an earlier ReplicaSet back into the Deployment. */
+/**
+ * Does what `kubectl rollout undo` does: copies the template of an earlier ReplicaSet back into the
+ * Deployment.
+ */
 export function RollBack(props: ActionProps) {
   const [isOpen, setOpen] = useState(false);
   return (

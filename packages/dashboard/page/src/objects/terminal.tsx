@@ -155,8 +155,8 @@ export async function openTerminal(
 }
 
 /**
- * Runs `act` and adds the CSP nonce to any style elements that it creates. xterm.js injects styles, which the UI's content security policy
- * only allows with the nonce.
+ * Runs `act` and adds the CSP nonce to any style elements that it creates. xterm.js injects styles, which the
+ * UI's content security policy only allows with the nonce.
  */
 function withStyleNonce(act: () => void): void {
   const create = document.createElement.bind(document);

@@ -23,7 +23,9 @@ const MIB = 1024 * 1024;
 const SPAN_SECONDS_MIN = 120;
 const HEIGHT_PX = 180;
 
-/** CPU and memory charts. They start empty when the view is opened, because the metrics API has no history. */
+/**
+ * CPU and memory charts. They start empty when the view is opened, because the metrics API has no history.
+ */
 export function Usage({ target: { kind, namespace, name } }: { readonly target: Target }) {
   const path =
     kind.resource === 'nodes'

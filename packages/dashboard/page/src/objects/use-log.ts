@@ -15,7 +15,9 @@ interface View {
 const TAIL_LINES = 2000;
 const TAIL_FACTOR = 10;
 
-/** Reads logs for a view that can be paused and extended. Other options or another `choice` start it again. */
+/**
+ * Reads logs for a view that can be paused and extended. Other options or another `choice` start it again.
+ */
 export function useLog(
   options: Omit<LogOptions, 'tailLines'>,
   choice: string,

@@ -15,8 +15,8 @@ const REFRESH_MS = 2000;
 const TIMEOUT_MS = 10_000;
 
 /**
- * Reads one object at the given moment. It polls, because a watch needs more permissions and not every kind has
- * one. `refresh` resolves when the result is at least as new as the call.
+ * Reads one object at the given moment. It polls, because a watch needs more permissions and not every kind
+ * has one. `refresh` resolves when the result is at least as new as the call.
  */
 export function useObject(path: string, at: Moment | undefined) {
   const [state, setState] = useState<Read>({ at });

@@ -1,6 +1,9 @@
 import { useLayoutEffect, useRef } from 'preact/hooks';
 
-/** Sets `--top` to the element's distance from the top of the page, so that its style can end it above the time bar. */
+/**
+ * Sets `--top` to the element's distance from the top of the page, so that its style can end it above the
+ * time bar.
+ */
 export function useRestOfScreen() {
   const box = useRef<HTMLDivElement>(null);
   const measure = () =>

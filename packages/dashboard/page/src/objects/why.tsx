@@ -22,7 +22,10 @@ const NOT_RECORDED = 'The recording has no scheduler scores for this pod.';
 const FORBIDDEN =
   "You may not see the scheduler's scores. That needs the permission to get and patch the ConfigMap kube-scheduler in kube-system.";
 
-/** Renders the scheduler's placement table for a pod: each node's scores, or the filter that rejected the node. */
+/**
+ * Renders the scheduler's placement table for a pod: each node's scores, or the filter that rejected the
+ * node.
+ */
 export function Why({ pod }: { pod: AnyObject }) {
   const { namespace = '', name } = pod.metadata;
   const nodeName = fieldOf(pod.spec, 'nodeName');

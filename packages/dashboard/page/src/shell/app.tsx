@@ -30,7 +30,10 @@ const TABS = [
 let isFollowing = false;
 const RETRY_MS = 1500;
 
-/** What differs between a live lab and a recording. Each entry point passes its own, so neither contains the other's. */
+/**
+ * What differs between a live lab and a recording. Each entry point passes its own, so neither contains the
+ * other's.
+ */
 interface Parts {
   readonly tabs?: readonly (readonly [id: string, title: string])[];
   /** The view for routes that are not shared. Defaults to the board. */

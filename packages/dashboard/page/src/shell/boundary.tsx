@@ -4,7 +4,9 @@ import { useEffect, useErrorBoundary } from 'preact/hooks';
 import { route } from './route.ts';
 import { Button } from './button.tsx';
 
-/** Keeps an error in one part of the page from breaking the others. The part is tried again after navigation. */
+/**
+ * Keeps an error in one part of the page from breaking the others. The part is tried again after navigation.
+ */
 export function Boundary({ children }: { readonly children: ComponentChildren }) {
   const [error, reset] = useErrorBoundary((thrown) => console.error(thrown)) as [unknown, () => void];
   const hasFailed = error !== undefined;

@@ -14,7 +14,9 @@ export function forThisLab(command: string): string {
   return commandsFor(session.value, command);
 }
 
-/** Shows a command, such as `kubectl cordon node-1`, as it works for this lab, with a button that copies it. */
+/**
+ * Shows a command, such as `kubectl cordon node-1`, as it works for this lab, with a button that copies it.
+ */
 export function Command({ text }: { readonly text: string }) {
   const line = forThisLab(text);
   const code = useRef<HTMLElement>(null);

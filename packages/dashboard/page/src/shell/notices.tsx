@@ -38,7 +38,9 @@ export function notifyOnError(act: () => Promise<unknown>): void {
   act().catch((error: unknown) => notify(errorMessage(error)));
 }
 
-/** Notices float above the view, so that they are always visible and do not move what the user is clicking. */
+/**
+ * Notices float above the view, so that they are always visible and do not move what the user is clicking.
+ */
 export function Notices() {
   return (
     <div class="notices is-floating" role="status">

@@ -1,7 +1,10 @@
 import { useState } from 'preact/hooks';
 import { Button } from './button.tsx';
 
-/** Cuts a long list. Returns the items to show, and a button that says how many are left and shows more of them. */
+/**
+ * Cuts a long list. Returns the items to show, and a button that says how many are left and shows more of
+ * them.
+ */
 export function useShowMore<T>(items: readonly T[], step: number, noun: string) {
   const [count, setCount] = useState(step);
   const restCount = items.length - count;

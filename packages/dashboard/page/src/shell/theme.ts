@@ -6,11 +6,17 @@ const KEY = 'kubelab-theme';
 const storage = attempt(() => localStorage);
 const stored = storage?.getItem(KEY);
 
-/** The theme applies to the whole page. While `dataset.theme` is not set, the page follows the operating system's color scheme. */
+/**
+ * The theme applies to the whole page. While `dataset.theme` is not set, the page follows the operating
+ * system's color scheme.
+ */
 const { dataset } = document.documentElement;
 if (stored === 'light' || stored === 'dark') dataset.theme = stored;
 
-/** Toggles between light and dark. If the new theme matches the system's color scheme, follows the system again. */
+/**
+ * Toggles between light and dark. If the new theme matches the system's color scheme, follows the system
+ * again.
+ */
 export function toggleTheme(): void {
   const system = matchMedia('(prefers-color-scheme: dark)').matches ? 'dark' : 'light';
   const next = (dataset.theme ?? system) === 'dark' ? 'light' : 'dark';

@@ -33,7 +33,10 @@ const LOADING = { headline: 'Loading etcd …', detail: ' ' };
 const UNKNOWN = 'The state of etcd is not known.';
 const POLL_MS = 700;
 const ANSWER_MS = 5000;
-/** A member is shown as lagging once it is this many entries behind. A smaller lag is normal, because replication takes time. */
+/**
+ * A member is shown as lagging once it is this many entries behind. A smaller lag is normal, because
+ * replication takes time.
+ */
 const LAGS_FROM = 5;
 
 /** The etcd view: the leader, the log position of each member, and a summary of the latest entries. */

@@ -34,7 +34,8 @@ export async function findMoment(
   signal: AbortSignal,
 ): Promise<Moment & { readonly isOldest: boolean }> {
   const now = await kube<Leases>(LEASES, { signal });
-  // Match revisions to times by the timestamps in the Leases, because the browser's clock may differ from the cluster's.
+  // Match revisions to times by the timestamps in the Leases, because the browser's clock may differ from the
+  // cluster's.
   learn(Number(now.metadata.resourceVersion), now.items ?? []);
   for (let probes = 0; probes < PROBES_MAX; probes++) {
     const guess = guessRevision(marks, timeMs, floor);
@@ -46,7 +47,8 @@ export async function findMoment(
         `${LEASES}?resourceVersion=${guess.probe}&resourceVersionMatch=Exact`,
         { signal },
       );
-      // A revision without any Lease is older than the first node, so its time is unknown. Treat that revision as compacted.
+      // A revision without any Lease is older than the first node, so its time is unknown. Treat that
+      // revision as compacted.
       if (!learn(guess.probe, items ?? [])) floor = Math.max(floor, guess.probe + 1);
     } catch (error) {
       if (!(error instanceof ApiError) || error.code !== 410) throw error;

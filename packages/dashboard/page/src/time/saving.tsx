@@ -24,8 +24,8 @@ export function Saving({ at, isBusy, onBusy, onClose }: Props) {
   const [name, setName] = useState(() => `at-${new Date().toTimeString().slice(0, 8).replaceAll(':', '')}`);
   const [problem, setProblem] = useState('');
   /**
-   * True once the user has seen a warning: either the name is taken, or the current state cannot be saved for undo. The next submit
-   * proceeds despite the warning.
+   * True once the user has seen a warning: either the name is taken, or the current state cannot be saved for
+   * undo. The next submit proceeds despite the warning.
    */
   const [isWarned, setWarned] = useState(false);
   // The form comes before the button that opens it, so Tab would not reach it.

@@ -19,12 +19,17 @@ const SETTLE_MS = 180;
 const MARKED =
   /^(NodeNotReady|NodeReady|Killing|Scheduled|FailedScheduling|BackOff|TaintManagerEviction|ScalingReplicaSet|Starting)$/;
 
-/** A selector cannot name several values, but it can leave out the most frequent reasons that are not marked. */
+/**
+ * A selector cannot name several values, but it can leave out the most frequent reasons that are not marked.
+ */
 const EVENTS = `/api/v1/events?fieldSelector=${['Pulling', 'Pulled', 'Created', 'Started', 'SuccessfulCreate', 'SuccessfulDelete'].map((reason) => `reason!%3D${reason}`).join()}`;
 /** The marks are read after the view's own data. */
 const MARKS_DELAY_MS = 1500;
 
-/** A timeline of the last few minutes. Dragging its handle back shows the cluster's earlier state, read from past etcd revisions. */
+/**
+ * A timeline of the last few minutes. Dragging its handle back shows the cluster's earlier state, read from
+ * past etcd revisions.
+ */
 export function TimeBar() {
   const at = useStore(moment);
   const mayLookBack = useCan(LIST_LEASES) === true;

@@ -132,8 +132,9 @@ function Line({ row: { span, branches, remark }, extent, follow }: LineProps) {
 }
 
 /**
- * Fetches all trace steps once, and then polls for new ones. Each result is returned with the version of the object that was known before
- * the request was sent. This guarantees that the steps include the write that produced that version.
+ * Fetches all trace steps once, and then polls for new ones. Each result is returned with the version of the
+ * object that was known before the request was sent. This guarantees that the steps include the write that
+ * produced that version.
  */
 function useSteps(subject: TraceSubject) {
   const newest = useRef(subject);

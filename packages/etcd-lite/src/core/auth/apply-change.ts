@@ -4,8 +4,8 @@ import { EtcdError } from '../errors.ts';
 import type { AuthStore } from './auth-store.ts';
 
 /**
- * Applies a log entry about users or roles. Returns the API's response without its header. `index` is the index of
- * that log entry.
+ * Applies a log entry about users or roles. Returns the API's response without its header. `index` is the
+ * index of that log entry.
  */
 export function applyAuthChange(auth: AuthStore, change: AuthChange, index: number): Init<object> {
   if (change.enable !== null) auth.enable();
@@ -34,8 +34,8 @@ export function applyAuthChange(auth: AuthStore, change: AuthChange, index: numb
 }
 
 /**
- * Returns a token for the user. The password was checked before this entry was proposed, but the user may have been deleted since, so it is
- * looked up again.
+ * Returns a token for the user. The password was checked before this entry was proposed, but the user may
+ * have been deleted since, so it is looked up again.
  */
 function authenticate(
   auth: AuthStore,

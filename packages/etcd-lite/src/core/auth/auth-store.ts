@@ -15,14 +15,17 @@ export interface User {
   readonly noPassword: boolean;
 }
 
-/** The name of the administrator role, and of the user that must exist before authentication can be enabled. */
+/**
+ * The name of the administrator role, and of the user that must exist before authentication can be enabled.
+ */
 export const ROOT = 'root';
 
 /**
- * Users, roles, and whether auth is on: etcd's `server/auth/store.go` without its tokens. The Raft log determines the state. Passwords
- * arrive here as hashes only.
+ * Users, roles, and whether auth is on: etcd's `server/auth/store.go` without its tokens. The Raft log
+ * determines the state. Passwords arrive here as hashes only.
  * Invariants
- *   AUTH-1  every change of users, roles or permissions creates a new auth revision; a rejected change does not
+ *   AUTH-1  every change of users, roles or permissions creates a new auth revision; a rejected change does
+ *           not
  *   AUTH-2  while auth is on, the user `root` exists and has the role `root`
  */
 export class AuthStore {

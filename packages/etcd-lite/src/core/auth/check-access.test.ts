@@ -12,8 +12,8 @@ function request(body: Init<InternalRequest>): InternalRequest {
 }
 
 /**
- * Creates the users r (read and write), w (write only) and o (read only). Each user has a role of the same name, which covers the keys that
- * start with that name.
+ * Creates the users r (read and write), w (write only) and o (read only). Each user has a role of the same
+ * name, which covers the keys that start with that name.
  */
 function machineWithUsers(): StateMachine {
   const machine = new StateMachine();

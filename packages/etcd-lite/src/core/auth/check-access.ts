@@ -15,12 +15,13 @@ export interface Guarded {
   readonly lessor: Lessor;
 }
 
-// While auth is disabled, these checks pass for every caller. While it is enabled, a failed check throws. The order of the checks and their
-// error messages match etcd's (server/etcdserver/apply/auth.go).
+// While auth is disabled, these checks pass for every caller. While it is enabled, a failed check throws. The
+// order of the checks and their error messages match etcd's (server/etcdserver/apply/auth.go).
 
 /**
- * Checks that the user may perform the request in a log entry. The check runs when the entry is applied, not when it is proposed, because
- * only the log order determines whether a concurrent permission change came first (AUTH-3).
+ * Checks that the user may perform the request in a log entry. The check runs when the entry is applied, not
+ * when it is proposed, because only the log order determines whether a concurrent permission change came
+ * first (AUTH-3).
  */
 export function checkRequest(guarded: Guarded, request: InternalRequest): void {
   if (!guarded.auth.enabled) return;
@@ -61,7 +62,10 @@ export function checkTxn(guarded: Guarded, who: AuthInfo, request: TxnRequest): 
   for (const op of request.failure) checkOp(guarded, who, op);
 }
 
-/** Checks that the user may access all keys attached to a lease, which is required to revoke the lease or list its keys. */
+/**
+ * Checks that the user may access all keys attached to a lease, which is required to revoke the lease or list
+ * its keys.
+ */
 export function checkLeaseKeys(
   { auth, lessor }: Guarded,
   who: AuthInfo,
@@ -85,7 +89,8 @@ function checkOp(guarded: Guarded, who: AuthInfo, op: RequestOp): void {
 function checkPut(guarded: Guarded, who: AuthInfo, { key, lease, prevKv }: PutRequest): void {
   const range = keyRange(key);
   checkKeys(guarded.auth, who, range, 'write');
-  // Without this check, a user could attach a key to a lease and so prevent the lease's owner from revoking it.
+  // Without this check, a user could attach a key to a lease and so prevent the lease's owner from revoking
+  // it.
   checkLeaseKeys(guarded, who, lease, 'write');
   if (prevKv) checkKeys(guarded.auth, who, range, 'read');
 }

@@ -45,7 +45,8 @@ describe('merged permissions', () => {
     const letters = ['a', 'b', 'c', 'd', 'e', 'f'];
     const letter = (): string => letters[random.int(letters.length)] ?? 'a';
     const some = (): KeyRange => range(random.int(3) === 0 ? letter() : `${letter()}-${letter()}`);
-    // All ranges begin and end at letters, so these keys are enough to detect any difference between two ranges.
+    // All ranges begin and end at letters, so these keys are enough to detect any difference between two
+    // ranges.
     const keys = letters.flatMap((each) => [each, `${each}\0`, `${each}x`]);
     for (let i = 0; i < 2000; i++) {
       const granted = Array.from({ length: random.int(5) }, some);

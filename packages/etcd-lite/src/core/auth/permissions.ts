@@ -14,8 +14,8 @@ interface Interval {
 }
 
 /**
- * Sorted key intervals with a gap between each one and the next. A key range is therefore fully covered only if it fits inside a single
- * interval.
+ * Sorted key intervals with a gap between each one and the next. A key range is therefore fully covered only
+ * if it fits inside a single interval.
  */
 export type MergedRanges = readonly Interval[];
 
@@ -55,8 +55,8 @@ export function mergeRanges(ranges: readonly KeyRange[]): MergedRanges {
 /** Reports whether the intervals cover every key in the range. */
 export function covers(merged: MergedRanges, range: KeyRange): boolean {
   const { start, end } = intervalOf(range);
-  // Find the last interval that starts at or before the start of the range. Adjacent intervals have been merged, so the range is covered
-  // only if this one interval covers it.
+  // Find the last interval that starts at or before the start of the range. Adjacent intervals have been
+  // merged, so the range is covered only if this one interval covers it.
   let low = 0;
   let high = merged.length;
   while (low < high) {

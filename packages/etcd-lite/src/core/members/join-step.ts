@@ -11,14 +11,17 @@ export type JoinStep =
   | { readonly kind: 'foreign'; readonly clusterId: number };
 
 /**
- * Decides how a member without data starts. Only the other members can tell whether it is new or has lost its data.
+ * Decides how a member without data starts. Only the other members can tell whether it is new or has lost its
+ * data.
  *
- * If any other member has data, the leader decides. Otherwise the cluster is bootstrapped as soon as a majority of the members is new,
- * because no quorum can then remember an earlier decision. A peer that has just bootstrapped counts as new only if it queried this
- * member first (`hasAsked`). Otherwise this member may have helped to commit entries and then lost its data. This check is not needed
- * if all members respond and none has data.
+ * If any other member has data, the leader decides. Otherwise the cluster is bootstrapped as soon as a
+ * majority of the members is new, because no quorum can then remember an earlier decision. A peer that has
+ * just bootstrapped counts as new only if it queried this member first (`hasAsked`). Otherwise this member
+ * may have helped to commit entries and then lost its data. This check is not needed if all members respond
+ * and none has data.
  * Invariants
- *   CONF-7  a cluster is bootstrapped only by a majority without data, none of which knows of a member with data
+ *   CONF-7  a cluster is bootstrapped only by a majority without data, none of which knows of a member with
+ *           data
  */
 export function nextJoinStep(
   clusterId: number,
@@ -41,7 +44,10 @@ export function nextJoinStep(
   return { kind: 'found', term: Math.max(1, ...answers.map(({ term }) => term)) };
 }
 
-/** Chooses the next step from the response with the highest term, because that response identifies the most recent leader. */
+/**
+ * Chooses the next step from the response with the highest term, because that response identifies the most
+ * recent leader.
+ */
 export function stepByLeader(answers: readonly ClusterDescription[]): JoinStep {
   const [newest] = answers.filter(({ leader }) => leader !== '').sort((a, b) => b.term - a.term);
   if (newest === undefined) return { kind: 'wait' };

@@ -1,7 +1,10 @@
 import { type ConfChange, confChange, decodeConfChange, type Entry, encodeConfChange } from 'raft-consensus';
 import { type MemberChange, stepsOf } from './replicated-members.ts';
 
-/** A membership change as it is stored in a `conf-change` entry. `proposer` is the member that is waiting for the result. */
+/**
+ * A membership change as it is stored in a `conf-change` entry. `proposer` is the member that is waiting for
+ * the result.
+ */
 export interface ProposedChange {
   readonly change: MemberChange;
   readonly proposer: string;
@@ -19,7 +22,10 @@ export function changeEntry(
   return { ...at, type: 'conf-change', data: encodeConfChange(confChangeOf(proposed)) };
 }
 
-/** Decodes the membership change in a `conf-change` entry. Returns undefined for an entry that exits a joint configuration. */
+/**
+ * Decodes the membership change in a `conf-change` entry. Returns undefined for an entry that exits a joint
+ * configuration.
+ */
 export function proposedChange(entry: Entry): ProposedChange | undefined {
   const { context } = decodeConfChange(entry.data);
   return context === '' ? undefined : (JSON.parse(context) as ProposedChange);

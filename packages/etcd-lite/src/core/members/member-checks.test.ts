@@ -4,7 +4,10 @@ import { memberRecord } from '../../testing/member-record.ts';
 import { type Connections, checkAdd, checkInSync, checkPromote, checkRemove } from './member-checks.ts';
 import { ReplicatedMembers } from './replicated-members.ts';
 
-/** Creates a cluster in which member `1` handles the request. `-` marks a member that has not started, and `*` a learner. */
+/**
+ * Creates a cluster in which member `1` handles the request. `-` marks a member that has not started, and `*`
+ * a learner.
+ */
 function cluster(...members: string[]): ReplicatedMembers {
   return new ReplicatedMembers(
     members.map((word) => {
@@ -15,8 +18,8 @@ function cluster(...members: string[]): ReplicatedMembers {
 }
 
 /**
- * Builds the connection state from a list of member IDs. `2` means that member 2 has been connected for a long time, and `2~` that it
- * connected a second ago. Members that are not listed are disconnected.
+ * Builds the connection state from a list of member IDs. `2` means that member 2 has been connected for a
+ * long time, and `2~` that it connected a second ago. Members that are not listed are disconnected.
  */
 function connected(...words: string[]): Connections {
   const since = new Map(words.map((word) => [word.replace('~', ''), word.includes('~') ? 99_000 : 1000]));

@@ -5,7 +5,10 @@ import type { MemberRecord, ReplicatedMembers } from './replicated-members.ts';
 export interface Connections {
   readonly self: string;
   readonly nowMs: number;
-  /** Returns the time at which the member `raftId` became reachable, or undefined if it is currently unreachable. */
+  /**
+   * Returns the time at which the member `raftId` became reachable, or undefined if it is currently
+   * unreachable.
+   */
   readonly activeSinceMs: (raftId: string) => number | undefined;
 }
 
@@ -15,8 +18,8 @@ const HEALTH_INTERVAL_MS = 5000;
 const READY_SHARE = 0.9;
 
 /**
- * Checks that a member can be added, like etcd's `mayAddMember`. Throws if the enlarged cluster would have no quorum until the new member
- * starts.
+ * Checks that a member can be added, like etcd's `mayAddMember`. Throws if the enlarged cluster would have no
+ * quorum until the new member starts.
  */
 export function checkAdd(members: ReplicatedMembers, isLearner: boolean, connections: Connections): void {
   const voters = members.voters();
@@ -32,8 +35,8 @@ export function checkAdd(members: ReplicatedMembers, isLearner: boolean, connect
 }
 
 /**
- * Checks that a member can be removed, like etcd's `mayRemoveMember`. Throws if the started members that would remain are too few for a
- * quorum.
+ * Checks that a member can be removed, like etcd's `mayRemoveMember`. Throws if the started members that
+ * would remain are too few for a quorum.
  */
 export function checkRemove(members: ReplicatedMembers, raftId: string, connections: Connections): void {
   if (members.get(raftId)?.isLearner === true) return;
@@ -47,8 +50,8 @@ export function checkRemove(members: ReplicatedMembers, raftId: string, connecti
 }
 
 /**
- * Checks that a learner can be promoted, like etcd's `mayPromoteMember`. Throws if the started members, including that learner, would not
- * form a quorum.
+ * Checks that a learner can be promoted, like etcd's `mayPromoteMember`. Throws if the started members,
+ * including that learner, would not form a quorum.
  */
 export function checkPromote(members: ReplicatedMembers): void {
   const voters = members.voters();
@@ -57,8 +60,8 @@ export function checkPromote(members: ReplicatedMembers): void {
 }
 
 /**
- * Throws unless the learner has caught up with the leader, like etcd's `isLearnerReady`. Runs on the leader. Both arguments are Raft match
- * indexes: the last index known to match the leader's log.
+ * Throws unless the learner has caught up with the leader, like etcd's `isLearnerReady`. Runs on the leader.
+ * Both arguments are Raft match indexes: the last index known to match the leader's log.
  */
 export function checkInSync(learnerMatch: number | undefined, leaderMatch: number): void {
   if (learnerMatch === undefined) throw new EtcdError('memberNotFound');

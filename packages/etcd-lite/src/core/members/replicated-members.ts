@@ -14,8 +14,9 @@ export interface MemberRecord {
   /** A learner that the leader promotes automatically as soon as it is in sync. */
   readonly autoPromote: boolean;
   /**
-   * A random ID that the member chose when it started without data. If the same `raftId` appears with a different incarnation, the member
-   * has lost its data, including its votes and acknowledged entries. Empty if unknown.
+   * A random ID that the member chose when it started without data. If the same `raftId` appears with a
+   * different incarnation, the member has lost its data, including its votes and acknowledged entries. Empty
+   * if unknown.
    */
   readonly incarnation: string;
 }
@@ -23,7 +24,10 @@ export interface MemberRecord {
 /** A member that has not started yet. */
 export type NewMember = Pick<MemberRecord, 'raftId' | 'peerUrls' | 'isLearner' | 'autoPromote'>;
 
-/** A change to the Raft configuration. `replace` gives a member that lost its data a new ID and restarts it as a learner. */
+/**
+ * A change to the Raft configuration. `replace` gives a member that lost its data a new ID and restarts it as
+ * a learner.
+ */
 export type MemberChange =
   | { readonly kind: 'add'; readonly member: NewMember; readonly learnersMax: number }
   | { readonly kind: 'promote'; readonly raftId: string }
@@ -98,7 +102,8 @@ export class ReplicatedMembers {
 
   /**
    * Throws etcd's error if the change is not allowed. The checks run in the same order as in etcd's
-   * `RaftCluster.ValidateConfigurationChange`. All members check against the same state, so they reach the same result.
+   * `RaftCluster.ValidateConfigurationChange`. All members check against the same state, so they reach the
+   * same result.
    */
   check(change: MemberChange): void {
     switch (change.kind) {
@@ -159,12 +164,18 @@ export class ReplicatedMembers {
   }
 }
 
-/** CONF-8: reports whether both incarnation IDs are set and differ. A different ID means that the member has lost its data. */
+/**
+ * CONF-8: reports whether both incarnation IDs are set and differ. A different ID means that the member has
+ * lost its data.
+ */
 export function isAnotherIncarnation(known: string, claimed: string): boolean {
   return known !== '' && claimed !== '' && known !== claimed;
 }
 
-/** Copies each field, because a decoded message keeps default values on its prototype, where a spread would miss them. */
+/**
+ * Copies each field, because a decoded message keeps default values on its prototype, where a spread would
+ * miss them.
+ */
 export function plainRecord(member: MemberRecord): MemberRecord {
   const { raftId, name, peerUrls, clientUrls, isLearner, autoPromote, incarnation } = member;
   return { raftId, name, peerUrls, clientUrls, isLearner, autoPromote, incarnation };
@@ -179,7 +190,10 @@ export function raftIdOf(memberId: number | bigint): string {
   return memberId.toString(16);
 }
 
-/** Converts the change to Raft's configuration steps. The number of voters changes by at most one, so that quorums overlap. */
+/**
+ * Converts the change to Raft's configuration steps. The number of voters changes by at most one, so that
+ * quorums overlap.
+ */
 export function stepsOf(change: MemberChange): ConfChangeStep[] {
   switch (change.kind) {
     case 'add':

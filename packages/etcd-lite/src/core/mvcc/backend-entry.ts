@@ -5,8 +5,9 @@ import { KEY_VALUE_TAGS } from './wire-key-value.ts';
 /**
  * The format of a key version in etcd's database. etcd also computes its hashes from this format.
  *
- * The database key is the revision: the main and sub revision as 8 big-endian bytes each, separated by `_`. A trailing `t` marks a
- * deletion. The value is a protobuf `mvccpb.KeyValue`, with fields in ascending order and zero values omitted.
+ * The database key is the revision: the main and sub revision as 8 big-endian bytes each, separated by `_`. A
+ * trailing `t` marks a deletion. The value is a protobuf `mvccpb.KeyValue`, with fields in ascending order
+ * and zero values omitted.
  */
 export const REVISION_BYTES = 17;
 const SEPARATOR = '_'.charCodeAt(0);
@@ -45,8 +46,8 @@ export function entryKey(version: KeyVersion): Buffer {
 }
 
 /**
- * Returns the encoded size of the entry's value. A tombstone's value contains only the deleted key, because the revision is in the entry's
- * key.
+ * Returns the encoded size of the entry's value. A tombstone's value contains only the deleted key, because
+ * the revision is in the entry's key.
  */
 export function entryValueSize(version: KeyVersion): number {
   return isTombstone(version) ? bytesFieldSize(version.history.text.length) : version.wireLength;

@@ -1,8 +1,8 @@
 import type { KeyText } from './keys.ts';
 
 /**
- * The maximum number of entries in a leaf or children in a branch. A larger value means fewer levels, but more entries to move per
- * insertion.
+ * The maximum number of entries in a leaf or children in a branch. A larger value means fewer levels, but
+ * more entries to move per insertion.
  */
 const WIDTH_MAX = 64;
 
@@ -16,7 +16,10 @@ interface Leaf<V> {
 
 interface Branch<V> {
   readonly isLeaf: false;
-  /** `keys[i]` is at most the smallest key under `children[i]`, and greater than every key under the previous child. */
+  /**
+   * `keys[i]` is at most the smallest key under `children[i]`, and greater than every key under the previous
+   * child.
+   */
   readonly keys: KeyText[];
   readonly children: Node<V>[];
   count: number;
@@ -27,10 +30,12 @@ type Node<V> = Leaf<V> | Branch<V>;
 const newLeaf = <V>(): Leaf<V> => ({ isLeaf: true, keys: [], values: [], count: 0 });
 
 /**
- * A B+tree in which each branch stores the number of counted entries below it, so that a range can be counted without visiting its entries.
- * This matters because a page of 500 keys also reports the number of keys in the whole range.
+ * A B+tree in which each branch stores the number of counted entries below it, so that a range can be counted
+ * without visiting its entries. This matters because a page of 500 keys also reports the number of keys in
+ * the whole range.
  *
- * The caller decides which entries are counted: `counts` decides for one entry, and `recount` must be called when that result changes.
+ * The caller decides which entries are counted: `counts` decides for one entry, and `recount` must be called
+ * when that result changes.
  * Invariants
  *   TREE-1  keys ascend, within and across leaves
  *   TREE-2  each node's count equals the number of counted entries below it
@@ -127,7 +132,10 @@ export class CountedTree<V> {
     else for (const child of node.children) yield* this.values(child);
   }
 
-  /** Returns the number of entries whose key is less than `key`, including only those for which `counts` returns true. */
+  /**
+   * Returns the number of entries whose key is less than `key`, including only those for which `counts`
+   * returns true.
+   */
   #countBelow(key: KeyText): number {
     let node = this.#root;
     let count = 0;
@@ -141,7 +149,10 @@ export class CountedTree<V> {
     return count;
   }
 
-  /** Splits overfull nodes. With `isLast`, keys are being appended in order, so the old node stays full instead of being split in half. */
+  /**
+   * Splits overfull nodes. With `isLast`, keys are being appended in order, so the old node stays full
+   * instead of being split in half.
+   */
   #splitWhereFull(full: Node<V>, path: Branch<V>[], isLast: boolean): void {
     let node = full;
     while (node.keys.length > WIDTH_MAX) {
@@ -175,7 +186,10 @@ export class CountedTree<V> {
     return right;
   }
 
-  /** Empty nodes are removed, but nodes are never merged, because new keys mostly appear where old ones were deleted. */
+  /**
+   * Empty nodes are removed, but nodes are never merged, because new keys mostly appear where old ones were
+   * deleted.
+   */
   #removeWhereEmpty(emptied: Node<V>, path: Branch<V>[]): void {
     let node = emptied;
     while (node.keys.length === 0) {
@@ -226,7 +240,10 @@ function lowerBound(keys: readonly KeyText[], key: KeyText): number {
   return low;
 }
 
-/** Returns the index of the child that contains, or would contain, `key`. A key that is less than all others belongs to the first child. */
+/**
+ * Returns the index of the child that contains, or would contain, `key`. A key that is less than all others
+ * belongs to the first child.
+ */
 function childIndex<V>({ keys }: Branch<V>, key: KeyText): number {
   const at = lowerBound(keys, key);
   return keys[at] === key ? at : Math.max(0, at - 1);

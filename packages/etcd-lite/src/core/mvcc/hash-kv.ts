@@ -15,9 +15,10 @@ export interface KeyValueHash {
 const BUCKET = Buffer.from('key');
 
 /**
- * Computes etcd's `HashKV`: a CRC-32C of the bucket name and all entries up to `revision`, in revision order. Members that were compacted
- * at the same revision get the same hash, which also matches upstream etcd's. A key version that is left over from before the last
- * compaction is only hashed if a compaction at `revision` would keep it too.
+ * Computes etcd's `HashKV`: a CRC-32C of the bucket name and all entries up to `revision`, in revision order.
+ * Members that were compacted at the same revision get the same hash, which also matches upstream etcd's. A
+ * key version that is left over from before the last compaction is only hashed if a compaction at `revision`
+ * would keep it too.
  *
  * Yields periodically. Throws if `revision` is compacted or in the future.
  */
@@ -38,9 +39,10 @@ export function* hashKv(store: MvccStore, revision: number): Generator<undefined
 }
 
 /**
- * Selects the versions to hash. Of a key's versions at or below the compacted revision, only the newest is considered, and it is skipped if
- * it is a deletion. If it is no longer current at `hashRevision`, it is returned in `replaced` instead of `counted`. As in etcd, `replaced`
- * is hashed only if no key exists at `hashRevision`.
+ * Selects the versions to hash. Of a key's versions at or below the compacted revision, only the newest is
+ * considered, and it is skipped if it is a deletion. If it is no longer current at `hashRevision`, it is
+ * returned in `replaced` instead of `counted`. As in etcd, `replaced` is hashed only if no key exists at
+ * `hashRevision`.
  */
 function* selectVersions(store: MvccStore, hashRevision: number) {
   const { compactRevision } = store;

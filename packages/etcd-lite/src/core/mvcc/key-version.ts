@@ -21,10 +21,12 @@ export interface VersionRecord extends KeyValue {
 type Numbers = WireNumbers & Pick<VersionRecord, 'sub'>;
 
 /**
- * One change of one key. If `version` is 0, the change is a deletion (a tombstone), which has only a key and a revision.
+ * One change of one key. If `version` is 0, the change is a deletion (a tombstone), which has only a key and
+ * a revision.
  *
- * The data is stored in a slab (a shared block of memory), already encoded as the `mvccpb.KeyValue` that clients receive. Responses, events
- * and checkpoints copy these bytes, which is much cheaper than encoding them each time. `key` and `value` are decoded on demand.
+ * The data is stored in a slab (a shared block of memory), already encoded as the `mvccpb.KeyValue` that
+ * clients receive. Responses, events and checkpoints copy these bytes, which is much cheaper than encoding
+ * them each time. `key` and `value` are decoded on demand.
  */
 export class KeyVersion extends WireForm implements VersionRecord, Tenant {
   readonly history: KeyHistory;
@@ -92,8 +94,8 @@ export class KeyVersion extends WireForm implements VersionRecord, Tenant {
   }
 
   /**
-   * Creates a version from bytes that are already in `slab`, at the position in `wire`. Throws a `RangeError` if they are not a valid
-   * `KeyValue`.
+   * Creates a version from bytes that are already in `slab`, at the position in `wire`. Throws a `RangeError`
+   * if they are not a valid `KeyValue`.
    */
   static adopt(history: KeyHistory, wire: WireKeyValue, sub: number, slab: Slab): KeyVersion {
     const place = {
@@ -151,8 +153,9 @@ export class KeyVersion extends WireForm implements VersionRecord, Tenant {
   /** Called when the version was removed from its history. */
   release(slabs: Slabs): void {
     this.#isGone = true;
-    // Clear `previous` so that older slabs (shared memory blocks) can be garbage collected. This version stays reachable from its own slab,
-    // so its `previous` link would keep the whole chain of older slabs alive.
+    // Clear `previous` so that older slabs (shared memory blocks) can be garbage collected. This version
+    // stays reachable from its own slab, so its `previous` link would keep the whole chain of older slabs
+    // alive.
     this.previous = undefined;
     slabs.release(this.#slab, this.#length);
   }
@@ -163,8 +166,8 @@ export function isTombstone(version: { readonly version: Int64 }): boolean {
 }
 
 /**
- * All retained versions of one key, as a linked list from newest to oldest. Most keys have one or two versions, so a list is the cheapest
- * structure.
+ * All retained versions of one key, as a linked list from newest to oldest. Most keys have one or two
+ * versions, so a list is the cheapest structure.
  */
 export class KeyHistory {
   readonly text: KeyText;
@@ -201,7 +204,9 @@ export class KeyHistory {
     this.latest = version;
   }
 
-  /** Returns the versions that a read or watch at `revision` or later may need, in ascending revision order. */
+  /**
+   * Returns the versions that a read or watch at `revision` or later may need, in ascending revision order.
+   */
   keptAt(revision: number): KeyVersion[] {
     const kept: KeyVersion[] = [];
     for (let each = this.latest; each !== undefined; each = each.previous) {
@@ -236,8 +241,9 @@ export class KeyHistory {
 }
 
 /**
- * Reports whether compaction must keep `newest`, the key's newest version at or before `revision`. A value is kept for reads at `revision`.
- * A tombstone is kept only if it is at exactly `revision`, because a watch may start there and must see the deletion.
+ * Reports whether compaction must keep `newest`, the key's newest version at or before `revision`. A value is
+ * kept for reads at `revision`. A tombstone is kept only if it is at exactly `revision`, because a watch may
+ * start there and must see the deletion.
  */
 function isNeededAt(newest: KeyVersion, revision: number): boolean {
   return !isTombstone(newest) || newest.modRevision === revision;

@@ -1,6 +1,6 @@
 /**
- * Keys are bytes on the wire, and strings with one character per byte internally. V8 stores such strings compactly, compares them as fast
- * as bytes, and can use them as Map keys.
+ * Keys are bytes on the wire, and strings with one character per byte internally. V8 stores such strings
+ * compactly, compares them as fast as bytes, and can use them as Map keys.
  */
 export type KeyText = string;
 export const KEY_ENCODING = 'latin1';
@@ -24,7 +24,10 @@ export interface KeyRange {
 
 const NO_END = new Uint8Array();
 
-/** Converts a request's `key` and `range_end`. An empty end means a single key, and a zero byte means all keys from `key` on. */
+/**
+ * Converts a request's `key` and `range_end`. An empty end means a single key, and a zero byte means all keys
+ * from `key` on.
+ */
 export function keyRange(key: Uint8Array, rangeEnd: Uint8Array = NO_END): KeyRange {
   const start = keyText(key);
   if (rangeEnd.length === 0) return { start, end: undefined };

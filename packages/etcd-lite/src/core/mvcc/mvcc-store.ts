@@ -54,7 +54,10 @@ export class MvccStore {
   #bytes = 0;
   /** Number of `walk()` calls in progress. Sweeping waits for them. */
   #walkers = 0;
-  /** The position in the change log that the cleanup after a compaction has reached. Undefined if no cleanup is pending. */
+  /**
+   * The position in the change log that the cleanup after a compaction has reached. Undefined if no cleanup
+   * is pending.
+   */
   #sweptTo: number | undefined;
 
   get revision(): number {
@@ -76,8 +79,9 @@ export class MvccStore {
   }
 
   /**
-   * Reads a key range at `revision`, where 0 means the latest. Throws if the revision is compacted or in the future. `at` is the revision
-   * that counts as the latest. A transaction sets it in order to see its own writes.
+   * Reads a key range at `revision`, where 0 means the latest. Throws if the revision is compacted or in the
+   * future. `at` is the revision that counts as the latest. A transaction sets it in order to see its own
+   * writes.
    */
   range(range: KeyRange, revision: number, limit = 0, at = this.#revision): RangeResult {
     if (revision > at) throw new EtcdError('futureRevision');
@@ -99,8 +103,8 @@ export class MvccStore {
   }
 
   /**
-   * Reads a range at a past revision. Every key in the range must be visited to get the count, because the index only has counts for the
-   * current revision.
+   * Reads a range at a past revision. Every key in the range must be visited to get the count, because the
+   * index only has counts for the current revision.
    */
   #rangeOfThePast(start: KeyText, end: KeyText, revision: number, limit: number): RangeResult {
     const kvs: KeyVersion[] = [];
@@ -117,8 +121,8 @@ export class MvccStore {
   }
 
   /**
-   * Reads one page of a range. Visits at most `keysMax` keys and stops soon after `bytesMax` bytes. `next` is the start of the next page,
-   * or undefined after the last page. Throws the same errors as `range`.
+   * Reads one page of a range. Visits at most `keysMax` keys and stops soon after `bytesMax` bytes. `next` is
+   * the start of the next page, or undefined after the last page. Throws the same errors as `range`.
    */
   page(range: KeyRange, revision: number, { keysMax, bytesMax }: PageLimits): Page {
     if (revision > this.#revision) throw new EtcdError('futureRevision');
@@ -192,8 +196,8 @@ export class MvccStore {
   }
 
   /**
-   * Makes everything before `revision` unreadable; `sweep` frees the memory later. Throws if `revision` is compacted
-   * already or in the future.
+   * Makes everything before `revision` unreadable; `sweep` frees the memory later. Throws if `revision` is
+   * compacted already or in the future.
    */
   compact(revision: number): void {
     if (revision <= this.#compactRevision) throw new EtcdError('compacted');
@@ -202,13 +206,19 @@ export class MvccStore {
     this.#sweptTo = 0;
   }
 
-  /** Returns the change log, oldest first, and the index of the first change at or after revision `from`, which must not be compacted. */
+  /**
+   * Returns the change log, oldest first, and the index of the first change at or after revision `from`,
+   * which must not be compacted.
+   */
   changesSince(from: number): { readonly log: readonly KeyVersion[]; readonly start: number } {
     assert(from >= this.#compactRevision, 'MVCC-3');
     return { log: this.#log, start: firstAtLeast(this.#log, from) };
   }
 
-  /** Yields the history of every key, in key order. It yields them in batches, so that other work can run in between. */
+  /**
+   * Yields the history of every key, in key order. It yields them in batches, so that other work can run in
+   * between.
+   */
   *walk(sliceKeys: number): Generator<readonly KeyHistory[]> {
     this.#walkers++;
     try {
@@ -233,7 +243,10 @@ export class MvccStore {
     return this.#index.values();
   }
 
-  /** Creates a store from `versions`. Keys may be in any order, but each key's versions must be in ascending revision order. */
+  /**
+   * Creates a store from `versions`. Keys may be in any order, but each key's versions must be in ascending
+   * revision order.
+   */
   static restore(
     revision: number,
     compactRevision: number,
@@ -283,7 +296,10 @@ export class MvccStore {
     return this.#sweptTo !== undefined || this.#slabs.isSparse;
   }
 
-  /** Does a small part of the cleanup after a compaction. Returns false if there is nothing to do, or while a `walk()` is in progress. */
+  /**
+   * Does a small part of the cleanup after a compaction. Returns false if there is nothing to do, or while a
+   * `walk()` is in progress.
+   */
   sweep(): boolean {
     if (this.#walkers > 0) return false;
     if (this.#sweptTo !== undefined) this.#sweepLog(this.#sweptTo);
@@ -293,8 +309,9 @@ export class MvccStore {
   }
 
   /**
-   * Takes the next batch of entries from the change log, and drops the compacted versions of their keys. Keys that are not in the log have
-   * nothing to drop, because the log lists every key that changed up to the compacted revision.
+   * Takes the next batch of entries from the change log, and drops the compacted versions of their keys. Keys
+   * that are not in the log have nothing to drop, because the log lists every key that changed up to the
+   * compacted revision.
    */
   #sweepLog(from: number): void {
     const revision = this.#compactRevision;
@@ -302,8 +319,8 @@ export class MvccStore {
     const end = Math.min(upTo, from + SWEEP_CHANGES);
     for (let at = from; at < end; at++) {
       const version = this.#log[at];
-      // Skip versions that were already dropped. `#forget` drops all of a key's compacted versions at once, so each key is processed only
-      // once.
+      // Skip versions that were already dropped. `#forget` drops all of a key's compacted versions at once,
+      // so each key is processed only once.
       if (version?.isKept() === true) this.#forget(version.history, revision);
     }
     this.#sweptTo = end;

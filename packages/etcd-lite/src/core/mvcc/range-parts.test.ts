@@ -39,7 +39,10 @@ function remove(store: MvccStore, start: string, end?: string): void {
   txn.commit();
 }
 
-/** Creates a store with 3000 keys and 100-byte values, so that a range response needs several parts. Some keys are changed or deleted. */
+/**
+ * Creates a store with 3000 keys and 100-byte values, so that a range response needs several parts. Some keys
+ * are changed or deleted.
+ */
 function filled(): MvccStore {
   const store = new MvccStore();
   for (let i = 0; i < 3000; i++) put(store, `k${String(i).padStart(5, '0')}`, 'v'.repeat(100));

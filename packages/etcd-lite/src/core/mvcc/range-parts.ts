@@ -4,10 +4,15 @@ import { keyRange } from './keys.ts';
 import type { MvccStore } from './mvcc-store.ts';
 import { hasFilters, hasKeyOrder, withoutValue } from './range.ts';
 
-/** The size limits for one part of a streamed Range response. They are small, so that encoding a part does not delay other requests. */
+/**
+ * The size limits for one part of a streamed Range response. They are small, so that encoding a part does not
+ * delay other requests.
+ */
 const PART = { keysMax: 1000, bytesMax: 128 * 1024 } as const;
 
-/** Rejects custom sort orders and revision filters, which need all keys at once. Uses etcd's error messages. */
+/**
+ * Rejects custom sort orders and revision filters, which need all keys at once. Uses etcd's error messages.
+ */
 export function checkRangeStream(request: RangeRequest): void {
   if (!hasKeyOrder(request))
     throw new RpcError(StatusCode.UNIMPLEMENTED, 'RangeStream does not support custom sort orders');
@@ -16,11 +21,11 @@ export function checkRangeStream(request: RangeRequest): void {
 }
 
 /**
- * Yields a Range response in parts. All parts are read at the same revision, even if the store changes in between. If the request gives no
- * revision, the one that is current when the stream starts is used.
+ * Yields a Range response in parts. All parts are read at the same revision, even if the store changes in
+ * between. If the request gives no revision, the one that is current when the stream starts is used.
  *
- * As in etcd, the last part carries the header, `more` and `count`. If the revision is compacted in the meantime, the stream ends with the
- * `compacted` error.
+ * As in etcd, the last part carries the header, `more` and `count`. If the revision is compacted in the
+ * meantime, the stream ends with the `compacted` error.
  */
 export function* rangeParts(store: MvccStore, request: RangeRequest): Generator<Init<RangeResponse>> {
   const { keysOnly, countOnly } = request;

@@ -18,7 +18,8 @@ export interface RangeSource {
 
 /** Executes etcd's Range request against `source`. Throws `compacted` or `futureRevision`. */
 export function executeRange(source: RangeSource, request: RangeRequest): Init<RangeResponse> {
-  // Fetch one key beyond the limit to detect whether more remain. Sorting and filters need all matches, while `countOnly` needs none.
+  // Fetch one key beyond the limit to detect whether more remain. Sorting and filters need all matches, while
+  // `countOnly` needs none.
   const isCutEarly = hasKeyOrder(request) && !hasFilters(request);
   const wanted = Number(request.limit);
   const limit = request.countOnly ? 1 : isCutEarly && wanted > 0 ? wanted + 1 : 0;
@@ -43,8 +44,8 @@ export function withoutValue(kv: KeyVersion): KeyValue {
 }
 
 /**
- * Reports whether `limit` selects the first keys in ascending order. As in etcd, this is true for every request without a `sortOrder`, even
- * if the selected keys are then sorted by another `sortTarget`.
+ * Reports whether `limit` selects the first keys in ascending order. As in etcd, this is true for every
+ * request without a `sortOrder`, even if the selected keys are then sorted by another `sortTarget`.
  */
 export function hasKeyOrder({ sortOrder, sortTarget }: RangeRequest): boolean {
   return sortOrder === SortOrder.NONE || (sortTarget === SortTarget.KEY && sortOrder === SortOrder.ASCEND);

@@ -1,6 +1,9 @@
 import { crc32c } from '../../wal/crc32c.ts';
 
-/** The number of bytes hashed at once: large enough to hash efficiently, and small enough not to delay other requests. */
+/**
+ * The number of bytes hashed at once: large enough to hash efficiently, and small enough not to delay other
+ * requests.
+ */
 const SLICE_BYTES = 128 * 1024;
 
 /** Computes a CRC-32C incrementally. Small writes are collected in a buffer and hashed together. */
@@ -15,8 +18,8 @@ export class RunningHash {
   }
 
   /**
-   * Adds `size` bytes to the hash. The `write` callback must write them into the given buffer. Returns true if the buffer was full and has
-   * been flushed, which is a good moment for the caller to yield.
+   * Adds `size` bytes to the hash. The `write` callback must write them into the given buffer. Returns true
+   * if the buffer was full and has been flushed, which is a good moment for the caller to yield.
    */
   add(size: number, write: (target: Buffer, offset: number) => void): boolean {
     const isFull = this.#used + size > this.#slice.length;

@@ -32,17 +32,20 @@ const SLAB_BYTES = 256 * 1024;
 const SHARED_BYTES_MAX = 32 * 1024;
 
 /**
- * Stores values in slabs: shared blocks of memory outside the JavaScript heap. A value in a slab costs two numbers, whereas a Buffer per
- * value would cost several hundred bytes and garbage collection time.
+ * Stores values in slabs: shared blocks of memory outside the JavaScript heap. A value in a slab costs two
+ * numbers, whereas a Buffer per value would cost several hundred bytes and garbage collection time.
  *
- * A slab is freed once none of its values is needed. `moveOne` moves the remaining values out of a sparse slab so that it can be freed too.
- * Slabs therefore stay at least about half full.
+ * A slab is freed once none of its values is needed. `moveOne` moves the remaining values out of a sparse
+ * slab so that it can be freed too. Slabs therefore stay at least about half full.
  */
 export class Slabs {
   #current = new Slab(Buffer.alloc(0));
   readonly #sparse = new Set<Slab>();
 
-  /** Returns a slab with room for `length` bytes at its `used` offset. The caller must call `adopt` after writing there. */
+  /**
+   * Returns a slab with room for `length` bytes at its `used` offset. The caller must call `adopt` after
+   * writing there.
+   */
   roomFor(length: number): Slab {
     if (length > SHARED_BYTES_MAX) return new Slab(Buffer.allocUnsafeSlow(length));
     if (this.#current.used + length > this.#current.bytes.length) {
@@ -76,7 +79,10 @@ export class Slabs {
     }
   }
 
-  /** Marks a slab as sparse if less than half of its content is live. Empty slabs are left to the garbage collector. */
+  /**
+   * Marks a slab as sparse if less than half of its content is live. Empty slabs are left to the garbage
+   * collector.
+   */
   #noteIfSparse(slab: Slab): void {
     if (slab === this.#current) return;
     if (slab.liveBytes === 0) this.#sparse.delete(slab);

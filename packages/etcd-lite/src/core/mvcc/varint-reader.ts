@@ -28,7 +28,9 @@ export class VarintReader {
     return this.#varint();
   }
 
-  /** Skips a protobuf `bytes` field and returns its length. Afterwards, `at` is the offset of the field's end. */
+  /**
+   * Skips a protobuf `bytes` field and returns its length. Afterwards, `at` is the offset of the field's end.
+   */
   bytesFieldLength(tag: number): number {
     if (this.#bytes[this.#at] !== tag) return 0;
     this.#at++;
@@ -49,7 +51,10 @@ export class VarintReader {
     return this.#longVarint(BigInt(value));
   }
 
-  /** Reads the rest of a varint that has more than 49 bits. Only negative numbers and randomly chosen ids are that long. */
+  /**
+   * Reads the rest of a varint that has more than 49 bits. Only negative numbers and randomly chosen ids are
+   * that long.
+   */
   #longVarint(low: bigint): Int64 {
     let value = low;
     for (let shift = 49n; shift < 70n; shift += 7n) {

@@ -7,9 +7,11 @@
  * In etcd: `watchableStore`, with `notify` and `syncWatchers`, in server/storage/mvcc/watchable_store.go.
  *
  * Invariants
- *   WATCH-1  a watcher gets each matching change exactly once, in revision order, and a revision is never split
+ *   WATCH-1  a watcher gets each matching change exactly once, in revision order, and a revision is never
+ *            split
  *   WATCH-2  a watcher that needs a compacted revision is cancelled, so it never sees a gap
- *   WATCH-3  nothing below a watcher's start revision is delivered, even if the start revision is in the future
+ *   WATCH-3  nothing below a watcher's start revision is delivered, even if the start revision is in the
+ *            future
  */
 import { type Event, EventType, type KeyValue, WatchFilter } from '@kubelab/rpc/etcd';
 import { isTombstone, type KeyVersion } from './key-version.ts';
@@ -27,13 +29,18 @@ export interface Watcher {
 }
 
 export interface WatchSink {
-  /** Returns false while the client cannot keep up. The watcher then falls behind until `catchUp` is called. */
+  /**
+   * Returns false while the client cannot keep up. The watcher then falls behind until `catchUp` is called.
+   */
   isWritable(): boolean;
   /** Delivers all events of one or more complete revisions. `revision` is the store's current revision. */
   events(watcher: Watcher, events: readonly Event[], revision: number): void;
   /** Called when a revision that the watcher still needs was compacted. The watcher gets no more events. */
   compacted(watcher: Watcher, compactRevision: number): void;
-  /** Called when the watcher has fallen behind. The sink must call `catchUp` once the client can accept more data. */
+  /**
+   * Called when the watcher has fallen behind. The sink must call `catchUp` once the client can accept more
+   * data.
+   */
   behind(watcher: Watcher): void;
 }
 
@@ -136,7 +143,10 @@ export class WatchHub {
     return !isDone;
   }
 
-  /** Called after the store's state was replaced with a newer one. Each watcher continues from the revision that it had reached. */
+  /**
+   * Called after the store's state was replaced with a newer one. Each watcher continues from the revision
+   * that it had reached.
+   */
   restored(): void {
     const { revision } = this.#store();
     const synced = [...this.#syncedRanges, ...[...this.#syncedKeys.values()].flatMap((set) => [...set])];
@@ -144,8 +154,8 @@ export class WatchHub {
   }
 
   /**
-   * Called before the store's state is replaced. Updates `nextRevision` of every synced watcher, because that field is not maintained while
-   * a watcher keeps up.
+   * Called before the store's state is replaced. Updates `nextRevision` of every synced watcher, because that
+   * field is not maintained while a watcher keeps up.
    */
   beforeRestore(): void {
     const next = this.#store().revision + 1;

@@ -25,8 +25,9 @@ export interface WireKeyValue {
 }
 
 /**
- * Decodes a `KeyValue` as `KeyVersion` encodes it (fields in ascending order, zero values omitted), without copying the value. Throws a
- * `RangeError` for any other encoding. A general protobuf decoder would be several times slower, because it builds a message object.
+ * Decodes a `KeyValue` as `KeyVersion` encodes it (fields in ascending order, zero values omitted), without
+ * copying the value. Throws a `RangeError` for any other encoding. A general protobuf decoder would be
+ * several times slower, because it builds a message object.
  */
 export function readKeyValue(bytes: Buffer): WireKeyValue {
   const reader = new VarintReader(bytes);

@@ -4,9 +4,9 @@ import type { HttpRequest } from '../message.ts';
 const METADATA = 'grpc-metadata-';
 
 /**
- * A gRPC call received through the HTTP gateway. The header `Grpc-Metadata-Foo` maps to the metadata key `foo`, and `Authorization`
- * contains the token. Client certificates do not authenticate gateway users, because etcd's gateway calls the gRPC server with its own
- * certificate.
+ * A gRPC call received through the HTTP gateway. The header `Grpc-Metadata-Foo` maps to the metadata key
+ * `foo`, and `Authorization` contains the token. Client certificates do not authenticate gateway users,
+ * because etcd's gateway calls the gRPC server with its own certificate.
  */
 export class GatewayCall implements CallInfo {
   readonly path: string;
@@ -39,8 +39,8 @@ export class GatewayCall implements CallInfo {
 }
 
 /**
- * A streaming call made over HTTP. Request messages are read from the HTTP body, and `answers` yields the responses. The call does not end
- * when the body does: a watch continues until the client disconnects.
+ * A streaming call made over HTTP. Request messages are read from the HTTP body, and `answers` yields the
+ * responses. The call does not end when the body does: a watch continues until the client disconnects.
  */
 export class GatewayStream extends GatewayCall implements ServerStream<unknown, unknown> {
   readonly ended: Promise<void>;
@@ -106,7 +106,10 @@ export class GatewayStream extends GatewayCall implements ServerStream<unknown, 
     this.finish();
   }
 
-  /** Yields all responses in order. If the stream fails, it first yields the responses that were already written, and then throws. */
+  /**
+   * Yields all responses in order. If the stream fails, it first yields the responses that were already
+   * written, and then throws.
+   */
   async *answers(): AsyncGenerator {
     for (;;) {
       while (this.#waiting.length > 0) {

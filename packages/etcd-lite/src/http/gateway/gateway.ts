@@ -36,16 +36,20 @@ const HTTP_STATUS: Readonly<Record<number, number>> = {
 const { STATUS_CODES } = process.getBuiltinModule('node:http');
 
 export interface GatewayOptions {
-  /** The size limit for a request that is encoded as a gRPC message. The JSON body may be up to twice this size. */
+  /**
+   * The size limit for a request that is encoded as a gRPC message. The JSON body may be up to twice this
+   * size.
+   */
   readonly requestBytesMax: number;
 }
 
 /**
- * Creates etcd's JSON gateway under `/v3/`, which calls the gRPC handlers with JSON-encoded messages. A streaming response has one
- * `{"result":…}` per line, and ends with `{"error":…}` if the stream fails.
+ * Creates etcd's JSON gateway under `/v3/`, which calls the gRPC handlers with JSON-encoded messages. A
+ * streaming response has one `{"result":…}` per line, and ends with `{"error":…}` if the stream fails.
  */
 export function gateway(rpcs: Pick<RpcTable, 'get'>, { requestBytesMax }: GatewayOptions): HttpHandler {
-  // The proto definitions are loaded on the first request, because most members never receive a gateway request.
+  // The proto definitions are loaded on the first request, because most members never receive a gateway
+  // request.
   let proto: ProtoJson | undefined;
   const jsonOf = oncePer(({ service, method }: GatewayRoute) =>
     (proto ??= protoJson('etcd-services')).method(service, method),
@@ -78,7 +82,8 @@ async function streamed(
   { path, request, body }: { readonly path: string; readonly request: HttpRequest; readonly body: JsonBody },
 ): Promise<HttpResponse> {
   const values = body.all();
-  // Decode the first request before starting the stream, so that an invalid request fails with an HTTP error instead of an in-stream error.
+  // Decode the first request before starting the stream, so that an invalid request fails with an HTTP error
+  // instead of an in-stream error.
   const first = await values.next();
   const head = first.done === true ? [] : [decoded(rpc, json, first.value)];
   async function* requests(): AsyncGenerator {

@@ -70,7 +70,10 @@ export interface GatewayRoute {
   readonly method: string;
 }
 
-/** The gateway's routes, keyed by the part of the path after `/v3/` (or after `/v3beta/`, the prefix in etcd 3.3). */
+/**
+ * The gateway's routes, keyed by the part of the path after `/v3/` (or after `/v3beta/`, the prefix in etcd
+ * 3.3).
+ */
 export const GATEWAY_ROUTES: ReadonlyMap<string, GatewayRoute> = new Map(
   Object.entries(SERVICES).flatMap(([service, methods]) =>
     Object.entries(methods).map(([path, method]) => [

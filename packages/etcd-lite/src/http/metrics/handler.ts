@@ -12,7 +12,9 @@ export function metricsHandler(metrics: Metrics): HttpHandler {
   });
 }
 
-/** Loads the library on the first scrape, so that members that are never scraped do not pay for its memory. */
+/**
+ * Loads the library on the first scrape, so that members that are never scraped do not pay for its memory.
+ */
 async function runtimeMetrics(own: string): Promise<Registry> {
   const { collectDefaultMetrics, Registry: RegistryClass } = await import('prom-client');
   const registry = new RegistryClass();

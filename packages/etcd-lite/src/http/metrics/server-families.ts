@@ -37,7 +37,10 @@ const RECEIVED = counter('grpc_server_msg_received_total', 'Messages received.',
 const SENT = counter('grpc_server_msg_sent_total', 'Messages sent.', RPC);
 const HANDLED = counter('grpc_server_handled_total', 'RPCs completed, by status.', [...RPC, 'grpc_code']);
 
-/** Sets the metrics about the member and its role in the cluster: `etcd_server_*`, `etcd_disk_*` and `etcd_network_*`. */
+/**
+ * Sets the metrics about the member and its role in the cluster: `etcd_server_*`, `etcd_disk_*` and
+ * `etcd_network_*`.
+ */
 export function collectServer(scrape: Metrics, member: Member): void {
   const set = (metric: Metric<'counter' | 'gauge', never>, value: number) => scrape.set(metric, {}, value);
   const { leadership, counts, options } = member;
@@ -120,7 +123,9 @@ export function collectHealth(scrape: Metrics, health: HealthCounts): void {
   }
 }
 
-/** Sets go-grpc-prometheus' `grpc_server_*` metrics and the two `etcd_network_client_grpc_*` byte counters. */
+/**
+ * Sets go-grpc-prometheus' `grpc_server_*` metrics and the two `etcd_network_client_grpc_*` byte counters.
+ */
 export function collectCalls(scrape: Metrics, rpcs: RpcTable): void {
   for (const counts of rpcs.counts.values()) {
     const { labels } = counts;

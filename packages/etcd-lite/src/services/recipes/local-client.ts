@@ -33,19 +33,23 @@ export interface LocalServices {
   readonly lease: ReturnType<typeof leaseService>;
 }
 
-/** TTL in seconds of the lease that is created for a caller that supplies no lease. It matches etcd's `concurrency.NewSession`. */
+/**
+ * TTL in seconds of the lease that is created for a caller that supplies no lease. It matches etcd's
+ * `concurrency.NewSession`.
+ */
 const SESSION_TTL = 60;
 /** This client's watches need no progress notifications, so the interval is long. */
 const PROGRESS_INTERVAL_MS = 600_000;
 /**
- * The maximum number of watch responses that are buffered for a slow reader. At this limit, the watch pauses. Once the buffer has been
- * read, the watch catches up from the store's history.
+ * The maximum number of watch responses that are buffered for a slow reader. At this limit, the watch pauses.
+ * Once the buffer has been read, the watch catches up from the store's history.
  */
 const WAITING_MAX = 64;
 
 /**
- * An in-process client that acts on behalf of a caller: it has the caller's permissions and is cancelled with the caller's request. Its
- * messages pass through the codecs, so it gets the same responses as a network client.
+ * An in-process client that acts on behalf of a caller: it has the caller's permissions and is cancelled with
+ * the caller's request. Its messages pass through the codecs, so it gets the same responses as a network
+ * client.
  */
 export class LocalClient {
   readonly #services: LocalServices;

@@ -11,8 +11,8 @@ import {
 } from '@kubelab/rpc/etcd';
 import type { LocalClient } from './local-client.ts';
 
-// Each caller that waits for a lock or an election has its own key under the lock's or election's name. The oldest key wins, as in etcd's
-// client/v3/concurrency.
+// Each caller that waits for a lock or an election has its own key under the lock's or election's name. The
+// oldest key wins, as in etcd's client/v3/concurrency.
 
 /** The common prefix of all keys of the queue. */
 export function queuePrefix(name: Uint8Array): Buffer {
@@ -33,8 +33,8 @@ export function createdAt(key: Uint8Array, createRevision: number): Init<Compare
 }
 
 /**
- * Waits until all older keys in the queue are deleted. Watches only the immediately preceding key, so that a deletion does not wake every
- * waiter.
+ * Waits until all older keys in the queue are deleted. Watches only the immediately preceding key, so that a
+ * deletion does not wake every waiter.
  */
 export async function waitForOlder(
   client: LocalClient,

@@ -16,7 +16,10 @@ export interface ClusterViewOptions {
   readonly onRemoved: () => void;
 }
 
-/** The maximum number of reported peer addresses to keep. The oldest is dropped first, so that unknown callers cannot exhaust memory. */
+/**
+ * The maximum number of reported peer addresses to keep. The oldest is dropped first, so that unknown callers
+ * cannot exhaust memory.
+ */
 const MET_MAX = 64;
 
 /** This member's view of the cluster, including its own identity. */
@@ -27,7 +30,10 @@ export class ClusterView {
   /** This member's id as it appears in etcd's API. */
   readonly id: number;
   readonly #options: ClusterViewOptions;
-  /** The addresses that other members reported when they connected. They may be newer than the ones in this member's log. */
+  /**
+   * The addresses that other members reported when they connected. They may be newer than the ones in this
+   * member's log.
+   */
   readonly #met = new Map<string, readonly string[]>();
   #isRemoved = false;
 
@@ -63,11 +69,12 @@ export class ClusterView {
   }
 
   /**
-   * Records the peer URLs that another member reports when it connects. This member needs them to send responses, whereas etcd responds on
-   * the incoming stream. A leader sends missing log entries only after it has received a response.
+   * Records the peer URLs that another member reports when it connects. This member needs them to send
+   * responses, whereas etcd responds on the incoming stream. A leader sends missing log entries only after it
+   * has received a response.
    *
-   * The local log may not have these URLs yet. The other member may have been added or moved after the last entry applied here, or
-   * restarted at a new address before the member list was updated.
+   * The local log may not have these URLs yet. The other member may have been added or moved after the last
+   * entry applied here, or restarted at a new address before the member list was updated.
    */
   met(raftId: string, urls: readonly string[]): void {
     if (raftId === this.raftId) return;
@@ -79,7 +86,10 @@ export class ClusterView {
     this.changed();
   }
 
-  /** Returns this member's peer URLs: those from its flags, plus any that were set later with `etcdctl member update`. */
+  /**
+   * Returns this member's peer URLs: those from its flags, plus any that were set later with
+   * `etcdctl member update`.
+   */
   urlsOfSelf(flagged: readonly string[]): string[] {
     return [...new Set([...flagged, ...(this.self?.peerUrls ?? [])])];
   }

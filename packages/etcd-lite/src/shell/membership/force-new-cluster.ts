@@ -5,10 +5,11 @@ import { changeEntry, proposedChange } from '../../core/members/member-change-co
 import { type MemberChange, ReplicatedMembers } from '../../core/members/replicated-members.ts';
 
 /**
- * Implements `--force-new-cluster`, which is used after the other members are permanently lost. Returns the log entries that make this
- * member the only one. `before` is the member list at the start of the log.
+ * Implements `--force-new-cluster`, which is used after the other members are permanently lost. Returns the
+ * log entries that make this member the only one. `before` is the member list at the start of the log.
  *
- * All existing log entries are treated as committed, because it is no longer possible to tell which of them were acknowledged.
+ * All existing log entries are treated as committed, because it is no longer possible to tell which of them
+ * were acknowledged.
  */
 export function entriesToBeAlone(initial: InitialState, before: ReplicatedMembers, self: string): Entry[] {
   const members = new ReplicatedMembers(before.all(), before.removed);
@@ -23,8 +24,8 @@ export function entriesToBeAlone(initial: InitialState, before: ReplicatedMember
   const { snapshotIndex, snapshotTerm, entries } = initial.log;
   const lastIndex = entries.at(-1)?.index ?? snapshotIndex;
   const term = Math.max(initial.hardState.term, entries.at(-1)?.term ?? snapshotTerm);
-  // Write a separate log entry for each affected member, as a normal membership change does. The entries are applied before this member
-  // starts an election.
+  // Write a separate log entry for each affected member, as a normal membership change does. The entries are
+  // applied before this member starts an election.
   return changes.map((change, i) =>
     changeEntry({ change, proposer: self, id: 0 }, { term, index: lastIndex + 1 + i }),
   );

@@ -6,36 +6,45 @@ import { type MemberRecord, ReplicatedMembers } from '../../core/members/replica
 import type { InitialCluster } from './initial-cluster.ts';
 
 /**
- * The record of how a member first started. It is written once, to `founding.json` next to the log. From then on, the member takes its
- * identity from this record and not from the flags.
+ * The record of how a member first started. It is written once, to `founding.json` next to the log. From then
+ * on, the member takes its identity from this record and not from the flags.
  */
 export interface Founding {
   readonly clusterId: number;
   readonly raftId: string;
   readonly name: string;
-  /** True if this member was part of the initial cluster. A member that joined later gets all its state from the other members. */
+  /**
+   * True if this member was part of the initial cluster. A member that joined later gets all its state from
+   * the other members.
+   */
   readonly isFounder: boolean;
-  /** True if the log starts from a checkpoint that was made from a snapshot. The member must not start without that checkpoint. */
+  /**
+   * True if the log starts from a checkpoint that was made from a snapshot. The member must not start without
+   * that checkpoint.
+   */
   readonly isRestored?: boolean;
   /** True once the member has created its log. If the log is missing after that, data was lost. */
   readonly hasLog?: boolean;
   /** The position just before the first entry of the member's log. */
   readonly first: { readonly index: number; readonly term: number };
   /**
-   * In this term and earlier ones, the member votes only for the candidate in `vote`. This is because it may already have voted in those
-   * terms and then lost its record of the vote.
+   * In this term and earlier ones, the member votes only for the candidate in `vote`. This is because it may
+   * already have voted in those terms and then lost its record of the vote.
    */
   readonly term: number;
   readonly vote: string | undefined;
-  /** The cluster's initial members. If this member joined later, the list holds the members at the time it joined. */
+  /**
+   * The cluster's initial members. If this member joined later, the list holds the members at the time it
+   * joined.
+   */
   readonly members: readonly MemberRecord[];
   /** See `MemberRecord.incarnation`. */
   readonly incarnation?: string;
 }
 
 /**
- * The initial position of a new cluster's log. A member that joins starts at 0 instead, and the leader sends it the whole state, including
- * the current members.
+ * The initial position of a new cluster's log. A member that joins starts at 0 instead, and the leader sends
+ * it the whole state, including the current members.
  */
 const FIRST = { index: 1, term: 1 } as const;
 export const NOTHING = { index: 0, term: 0 } as const;
@@ -73,7 +82,10 @@ export function foundingOf({ id, members, self }: InitialCluster): Founding {
   };
 }
 
-/** Returns the state before the first log entry. A joining member starts with an empty Raft configuration, so it never campaigns. */
+/**
+ * Returns the state before the first log entry. A joining member starts with an empty Raft configuration, so
+ * it never campaigns.
+ */
 export function firstState(founding: Founding): {
   readonly metadata: { readonly index: number; readonly term: number; readonly conf: ConfState };
   readonly members: ReplicatedMembers;
@@ -83,7 +95,10 @@ export function firstState(founding: Founding): {
   return { metadata: { ...first, conf }, members: new ReplicatedMembers(members) };
 }
 
-/** Reads the founding record, or returns undefined if the folder has none. Throws `FoundingDamagedError` if the record is corrupt. */
+/**
+ * Reads the founding record, or returns undefined if the folder has none. Throws `FoundingDamagedError` if
+ * the record is corrupt.
+ */
 export async function readFounding(disk: Disk, folder: string): Promise<Founding | undefined> {
   const path = join(folder, FILE);
   const content = await disk.readFile(path);
@@ -120,7 +135,10 @@ function checksumOf(stored: StoredFounding): number {
   return crc32(JSON.stringify(stored));
 }
 
-/** The file stores `incarnation` under the key `life`, as earlier releases did, so that all releases can read each other's data. */
+/**
+ * The file stores `incarnation` under the key `life`, as earlier releases did, so that all releases can read
+ * each other's data.
+ */
 type Stored<T> = Omit<T, 'incarnation' | 'members'> & { readonly life?: string };
 type StoredFounding = Stored<Founding> & { readonly members: readonly Stored<MemberRecord>[] };
 

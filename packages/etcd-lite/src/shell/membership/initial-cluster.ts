@@ -1,7 +1,10 @@
 import { createHash } from 'node:crypto';
 import { UsageError } from '@kubelab/component-base';
 
-/** A member as specified by the flags. Its id is derived from its peer URLs and the cluster token, so all members compute the same id. */
+/**
+ * A member as specified by the flags. Its id is derived from its peer URLs and the cluster token, so all
+ * members compute the same id.
+ */
 export interface InitialMember {
   readonly name: string;
   readonly peerUrls: readonly string[];
@@ -16,7 +19,10 @@ export interface InitialCluster {
   readonly self: InitialMember;
 }
 
-/** Parses `--initial-cluster`: `etcd-1=https://10.0.0.1:2380,etcd-2=…`. A name with several URLs occurs several times. */
+/**
+ * Parses `--initial-cluster`: `etcd-1=https://10.0.0.1:2380,etcd-2=…`. A name with several URLs occurs
+ * several times.
+ */
 export function parseInitialCluster(
   initialCluster: readonly string[],
   name: string,
@@ -41,13 +47,17 @@ export function parseInitialCluster(
   return { id: hash53(ids.join(' ')), members, self };
 }
 
-/** Derives the id of a restored cluster from the snapshot digest, so that only members restored from the same snapshot can join. */
+/**
+ * Derives the id of a restored cluster from the snapshot digest, so that only members restored from the same
+ * snapshot can join.
+ */
 export function restoredClusterId(id: number, snapshotDigest: string): number {
   return hash53(`${id} ${snapshotDigest}`);
 }
 
 /**
- * Generates the id of a member that is added to an existing cluster. As in etcd, the id depends on the time, so that ids are never reused.
+ * Generates the id of a member that is added to an existing cluster. As in etcd, the id depends on the time,
+ * so that ids are never reused.
  */
 export function newMemberId(peerUrls: readonly string[], nowMs: number): string {
   return hash53(`${peerUrls.toSorted().join(',')} ${Math.floor(nowMs)}`).toString(16);

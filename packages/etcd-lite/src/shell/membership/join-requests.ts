@@ -39,16 +39,16 @@ export class JoinRequests {
   }
 
   /**
-   * Handles a Join request. Rejects with `not leader`, with etcd's error for removed members, or with the reason why the change is not
-   * allowed.
+   * Handles a Join request. Rejects with `not leader`, with etcd's error for removed members, or with the
+   * reason why the change is not allowed.
    */
   async join(request: JoinRequest): Promise<JoinResponse> {
     const { clusterView, leadership, raft, log } = this.#options;
     if (!leadership.isLeader) throw new EtcdError('notLeader');
     const member = clusterView.members.get(request.raftId) ?? clusterView.members.at(request.peerUrls);
     if (member === undefined) throw new RpcError(StatusCode.FAILED_PRECONDITION, REMOVED_TEXT);
-    // The member still appears to be connected. Either the caller is a second process with the same identity, or the leader has not noticed
-    // yet that the old connection has closed.
+    // The member still appears to be connected. Either the caller is a second process with the same identity,
+    // or the leader has not noticed yet that the old connection has closed.
     if (this.#options.isConnected(member.raftId)) {
       throw new RpcError(StatusCode.UNAVAILABLE, `member ${member.raftId} is up, and has not lost its data`);
     }
@@ -72,10 +72,12 @@ export class JoinRequests {
   }
 
   /**
-   * Returns true if there is no sign that the member has ever started: it has no client URLs and has acknowledged no entries.
+   * Returns true if there is no sign that the member has ever started: it has no client URLs and has
+   * acknowledged no entries.
    *
-   * It also requires that an entry of the current term has been committed, which shows that a quorum of the other members has every
-   * committed entry. This last requirement is waived if the member is the second of two voters.
+   * It also requires that an entry of the current term has been committed, which shows that a quorum of the
+   * other members has every committed entry. This last requirement is waived if the member is the second of
+   * two voters.
    */
   #hasNeverVoted({ raftId, clientUrls }: MemberRecord): boolean {
     const { progress, commit, term } = this.#options.raft.status();
@@ -89,8 +91,8 @@ export class JoinRequests {
   }
 
   /**
-   * Reports whether the member is one of exactly two voters. If so, every entry committed since the member was added required its
-   * acknowledgement.
+   * Reports whether the member is one of exactly two voters. If so, every entry committed since the member
+   * was added required its acknowledgement.
    */
   #isSecondVoter(raftId: string): boolean {
     const { voters } = this.#options.raft.status().conf;

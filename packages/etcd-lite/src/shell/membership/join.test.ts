@@ -33,12 +33,15 @@ const described = (more: Partial<ClusterDescription> = {}): ClusterDescription =
 const fresh = described({ isFresh: true, term: 0, leader: '', members: [] });
 const joined: JoinResponse = { raftId: 'new', term: 3, vote: idOf('a'), members: [] };
 
-/** The response of each host, or a function that is called for each request. Hosts that are not listed are unreachable. */
+/**
+ * The response of each host, or a function that is called for each request. Hosts that are not listed are
+ * unreachable.
+ */
 type Answers = Readonly<Record<string, ClusterDescription | (() => ClusterDescription | JoinResponse)>>;
 
 /**
- * Fakes the other members' responses. For host `a`, `answers['a']` is the response to Describe, and `answers['join a']` is the response to
- * Join.
+ * Fakes the other members' responses. For host `a`, `answers['a']` is the response to Describe, and
+ * `answers['join a']` is the response to Join.
  */
 function world(answers: Answers) {
   const clock = new FakeClock();

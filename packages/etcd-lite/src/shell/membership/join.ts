@@ -15,7 +15,10 @@ export interface JoinOptions {
   readonly log: Logger;
   /** Called once this member is known to have no data, so that it can report this to other members. */
   readonly onFresh: () => void;
-  /** Reports whether the given member has sent this member a Describe request. Only members without data send Describe requests. */
+  /**
+   * Reports whether the given member has sent this member a Describe request. Only members without data send
+   * Describe requests.
+   */
   readonly hasAsked: (raftId: string) => boolean;
 }
 
@@ -28,14 +31,16 @@ export class RemovedError extends Error {
 }
 
 /**
- * Thrown if the cluster's member list does not match the flags. As in etcd, the process exits with 1, not with the exit code for an invalid
- * flag.
+ * Thrown if the cluster's member list does not match the flags. As in etcd, the process exits with 1, not
+ * with the exit code for an invalid flag.
  */
 class OtherMembersError extends Error {}
 
 const POLL_MS = 40;
 const POLL_SLOW_MS = 400;
-/** The number of initial polls that use a short interval, in case all members are starting at the same time. */
+/**
+ * The number of initial polls that use a short interval, in case all members are starting at the same time.
+ */
 const QUICK_POLLS = 100;
 const DESCRIBE_TIMEOUT_MS = 1000;
 /** The timeout for a member replacement to be committed and applied. */
@@ -46,8 +51,8 @@ const LEADER_TIMEOUT_MS = 5000;
 const EXISTING_TIMEOUT_MS = 10_000;
 
 /**
- * Returns the function that joins the cluster when a member starts without data. If the member was removed from the cluster, that function
- * calls `onRemoved` and never resolves.
+ * Returns the function that joins the cluster when a member starts without data. If the member was removed
+ * from the cluster, that function calls `onRemoved` and never resolves.
  */
 export function makeJoin(
   options: JoinOptions & { readonly isNew: boolean; readonly onRemoved: () => void },
@@ -65,9 +70,9 @@ export function makeJoin(
 }
 
 /**
- * Starts a member that has no data and was given `--initial-cluster-state=new`. Either the cluster really is new or this member has lost
- * its data, so the function polls the other members to find out which. It keeps waiting while too few members respond, because without them
- * the cluster could not commit anything anyway.
+ * Starts a member that has no data and was given `--initial-cluster-state=new`. Either the cluster really is
+ * new or this member has lost its data, so the function polls the other members to find out which. It keeps
+ * waiting while too few members respond, because without them the cluster could not commit anything anyway.
  */
 export async function joinAsNew(options: JoinOptions): Promise<Founding> {
   const { cluster, clock, log, call, hasAsked } = options;
@@ -116,8 +121,8 @@ export async function joinAsNew(options: JoinOptions): Promise<Founding> {
 }
 
 /**
- * Starts a member that has no data and `--initial-cluster-state=existing`, fetching its identity from the other members. Throws an error
- * with etcd's message if the flags do not match the cluster.
+ * Starts a member that has no data and `--initial-cluster-state=existing`, fetching its identity from the
+ * other members. Throws an error with etcd's message if the flags do not match the cluster.
  */
 export async function joinExisting(options: JoinOptions): Promise<Founding> {
   const { clock, log } = options;
@@ -133,11 +138,11 @@ export async function joinExisting(options: JoinOptions): Promise<Founding> {
     }
     const voterCount = members.filter(({ isLearner }) => !isLearner).length;
     const isSecondVoter = !self.isLearner && voterCount === 2 && self.clientUrls.length === 0;
-    // In a cluster of two voters, this member may start without a leader, because the other voter has every entry that this member could
-    // have acknowledged.
+    // In a cluster of two voters, this member may start without a leader, because the other voter has every
+    // entry that this member could have acknowledged.
     //
-    // With three voters that would be unsafe. One voter may lack an entry that this member and the third voter committed. Since this member
-    // has lost its data, it could vote for the voter that lacks the entry.
+    // With three voters that would be unsafe. One voter may lack an entry that this member and the third
+    // voter committed. Since this member has lost its data, it could vote for the voter that lacks the entry.
     if (step.kind === 'wait' && isSecondVoter) {
       return newcomer(options, clusterId, { raftId: self.raftId, term, vote: self.raftId, members });
     }
@@ -165,7 +170,8 @@ class ClusterMismatchError extends Error {
 }
 
 /**
- * Sends a Join request to the leader. Returns undefined if the recipient is no longer the leader, or cannot admit the joining member yet.
+ * Sends a Join request to the leader. Returns undefined if the recipient is no longer the leader, or cannot
+ * admit the joining member yet.
  */
 async function tryJoin(
   options: JoinOptions,
@@ -177,8 +183,8 @@ async function tryJoin(
   const { name, peerUrls } = cluster.self;
   const request: JoinRequest = { raftId, name, peerUrls };
   for (const url of leaderUrls) {
-    // Skip the request if the reported leader's URL is this member's own. That happens if this member was the leader before it lost its
-    // data, and the others have not yet noticed that it stopped.
+    // Skip the request if the reported leader's URL is this member's own. That happens if this member was the
+    // leader before it lost its data, and the others have not yet noticed that it stopped.
     if (peerUrls.includes(url)) return undefined;
     try {
       const joined = await call<JoinResponse>(url, 'Join', request, JOIN_TIMEOUT_MS);
@@ -212,8 +218,8 @@ function newcomer(
 }
 
 /**
- * Queries the peers for this member's identity, and uses the first response that matches the flags. A peer may not know yet that this
- * member was added, so a mismatch is only an error if no other peer matches.
+ * Queries the peers for this member's identity, and uses the first response that matches the flags. A peer
+ * may not know yet that this member was added, so a mismatch is only an error if no other peer matches.
  */
 async function identifySelf({ cluster, call, log }: JoinOptions) {
   const urls = cluster.members
@@ -235,7 +241,10 @@ async function identifySelf({ cluster, call, log }: JoinOptions) {
   );
 }
 
-/** Checks that the flags list exactly the current members, like etcd's `ValidateClusterAndAssignIDs`. Returns this member's record. */
+/**
+ * Checks that the flags list exactly the current members, like etcd's `ValidateClusterAndAssignIDs`. Returns
+ * this member's record.
+ */
 function validate(cluster: InitialCluster, { members, removedMembers }: ClusterDescription): MemberRecord {
   const names = members.map(({ raftId, peerUrls }) => `{${raftId} ${peerUrls.join(',')}}`).join(' ');
   const fail = (why: string): never => {

@@ -21,7 +21,10 @@ export interface MemberChangesOptions {
   readonly timeoutMs: number;
   /** etcd's `--strict-reconfig-check`. */
   readonly isStrict: boolean;
-  /** Called before the leader is removed. Resolves when another member has become the leader, or when none can take over. */
+  /**
+   * Called before the leader is removed. Resolves when another member has become the leader, or when none can
+   * take over.
+   */
   readonly handOver: () => Promise<void>;
 }
 
@@ -34,7 +37,8 @@ export interface Changed {
 const SEEN_TIMEOUT_MS = 1000;
 
 /**
- * Membership changes. Any member accepts them, the leader validates them one at a time, and all members apply them in the order of the log.
+ * Membership changes. Any member accepts them, the leader validates them one at a time, and all members apply
+ * them in the order of the log.
  * Invariants
  *   CONF-3  one change at a time, affecting at most one voter, so the old and new quorums overlap
  */
@@ -50,7 +54,10 @@ export class MemberChanges {
     this.#nextId = options.clock.now() * 1024;
   }
 
-  /** Resolves to the members after the change, once the leader has applied it. Rejects with etcd's error if the change is not allowed. */
+  /**
+   * Resolves to the members after the change, once the leader has applied it. Rejects with etcd's error if
+   * the change is not allowed.
+   */
   async change(change: MemberChange): Promise<readonly MemberRecord[]> {
     const { clock, heartbeatMs, timeoutMs, leadership, clusterView } = this.#options;
     const untilMs = clock.monotonic() + timeoutMs;
@@ -78,7 +85,8 @@ export class MemberChanges {
       return;
     }
     const waiter = proposed.proposer === clusterView.raftId ? this.#waiters.get(proposed.id) : undefined;
-    // Only this member's own proposals are matched to a waiter, because another member may use the same ID for a different change.
+    // Only this member's own proposals are matched to a waiter, because another member may use the same ID
+    // for a different change.
     if (waiter !== undefined) this.#waiters.delete(proposed.id);
     try {
       clusterView.members.check(proposed.change);
@@ -104,7 +112,10 @@ export class MemberChanges {
     this.#waiters.clear();
   }
 
-  /** Forwards the change to the leader. Returns undefined if no leader is reachable, or if that member is no longer the leader. */
+  /**
+   * Forwards the change to the leader. Returns undefined if no leader is reachable, or if that member is no
+   * longer the leader.
+   */
   async #askLeader(change: MemberChange, untilMs: number): Promise<readonly MemberRecord[] | undefined> {
     const { leadership, clock, peers } = this.#options;
     const { leader, isLeader } = leadership;
@@ -125,8 +136,8 @@ export class MemberChanges {
   }
 
   /**
-   * Waits until this member has applied the change, so that its next request sees the change. A removed member does not wait, because it
-   * receives no more entries.
+   * Waits until this member has applied the change, so that its next request sees the change. A removed
+   * member does not wait, because it receives no more entries.
    */
   async #waitUntilApplied({ members, index }: Changed): Promise<void> {
     const { clock, raft, clusterView, heartbeatMs } = this.#options;
@@ -163,7 +174,8 @@ export class MemberChanges {
         if (outcome === 'accepted' || outcome === 'forwarded') break;
         if (outcome === 'conf-change-refused') throw new EtcdError('unhealthy');
         if (this.#isStopped) throw new EtcdError('stopped');
-        // Retry until the deadline. Either an earlier leader's last entries are not applied yet, or leadership is being transferred.
+        // Retry until the deadline. Either an earlier leader's last entries are not applied yet, or
+        // leadership is being transferred.
         if (clock.monotonic() > untilMs) throw new EtcdError('timeout');
         await clock.sleep(heartbeatMs);
       }

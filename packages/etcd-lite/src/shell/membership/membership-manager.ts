@@ -20,7 +20,10 @@ import { requestTimeoutMs } from '../limits.ts';
 export interface MembershipManagerOptions {
   readonly cluster: InitialCluster;
   readonly clientUrls: readonly string[];
-  /** This member's peer URLs, taken from its current flags. Defaults to the URLs in `cluster`, which may be outdated. */
+  /**
+   * This member's peer URLs, taken from its current flags. Defaults to the URLs in `cluster`, which may be
+   * outdated.
+   */
   readonly peerUrls?: readonly string[];
   readonly clock: Clock;
   readonly log: Logger;
@@ -30,7 +33,10 @@ export interface MembershipManagerOptions {
   readonly strictReconfig?: boolean;
   /** etcd's `--max-learners`; default 1. */
   readonly learnersMax?: number;
-  /** Whether the leader promotes every learner that has caught up. Default: only those that were added with `autoPromote`. */
+  /**
+   * Whether the leader promotes every learner that has caught up. Default: only those that were added with
+   * `autoPromote`.
+   */
   readonly autoPromote?: boolean;
   /** Called when this member was removed from the cluster and has to stop. */
   readonly onRemoved?: () => void;
@@ -55,7 +61,10 @@ export interface MembershipHost {
 /** As in etcd, this delay lets the other members learn of the removal before the connections close. */
 const REMOVED_DELAY_MS = 1000;
 
-/** Groups the components that manage cluster membership: the cluster view, member changes, join requests, promotion and handover. */
+/**
+ * Groups the components that manage cluster membership: the cluster view, member changes, join requests,
+ * promotion and handover.
+ */
 export class MembershipManager {
   readonly clusterView: ClusterView;
   readonly changes: MemberChanges;
@@ -144,8 +153,9 @@ export class MembershipManager {
   }
 
   /**
-   * CONF-8: stops this member because it has lost data. Its peers remember an earlier incarnation of this member that had more data. If it
-   * kept running, it could contradict the votes and acknowledgements that it sent before the loss.
+   * CONF-8: stops this member because it has lost data. Its peers remember an earlier incarnation of this
+   * member that had more data. If it kept running, it could contradict the votes and acknowledgements that it
+   * sent before the loss.
    */
   stopAfterDataLoss(): void {
     const { fatal, cluster } = this.#host.options;
@@ -176,7 +186,10 @@ export class MembershipManager {
     else this.#promotion.stop();
   }
 
-  /** Publishes the URLs at which clients reach this member. This is done at each start, because they may have changed. */
+  /**
+   * Publishes the URLs at which clients reach this member. This is done at each start, because they may have
+   * changed.
+   */
   async publishSelf(): Promise<void> {
     const { options, propose, founding } = this.#host;
     const { incarnation = '' } = founding;
@@ -189,7 +202,8 @@ export class MembershipManager {
       if (isKnown && known.clientUrls.join(',') === clientUrls.join(',')) return;
       try {
         await propose({ memberAttributes: { raftId, name, clientUrls: [...clientUrls], incarnation } });
-        // Finish only if this member is in the member list. A joining member's name cannot be stored before that, so the loop tries again.
+        // Finish only if this member is in the member list. A joining member's name cannot be stored before
+        // that, so the loop tries again.
         if (this.clusterView.self !== undefined) return;
       } catch (err) {
         if (err instanceof EtcdError && err.reason === 'stopped') return;
@@ -210,8 +224,8 @@ export class MembershipManager {
       member: this.clusterView.raftId,
       advice: 'its data directory can be removed; to bring the member back, add it as a new member',
     });
-    // The delay lets the other members learn of the removal before the connections close. Skip it if this member has only just started,
-    // because it has no connections yet.
+    // The delay lets the other members learn of the removal before the connections close. Skip it if this
+    // member has only just started, because it has no connections yet.
     const hasTakenPart = this.#host.leadership.term > 0;
     clock.setTimer(hasTakenPart ? REMOVED_DELAY_MS : 0, () => onRemoved?.());
   }

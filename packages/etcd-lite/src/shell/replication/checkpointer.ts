@@ -21,8 +21,9 @@ export interface Restored {
 }
 
 /**
- * The number of checkpoints to keep: the newest, and one as a fallback. A large state gets no fallback, because of the disk space: two
- * checkpoints plus the log since the older one take three times the size of the state.
+ * The number of checkpoints to keep: the newest, and one as a fallback. A large state gets no fallback,
+ * because of the disk space: two checkpoints plus the log since the older one take three times the size of
+ * the state.
  */
 const KEPT = 2;
 const KEPT_OF_LARGE = 1;
@@ -100,8 +101,8 @@ export class Checkpointer {
       if (isDiskFull(error)) await writer.discard();
       throw error;
     }
-    // If a newer snapshot was restored while this checkpoint was being written, leave that snapshot recorded as the newest, so that it is
-    // not deleted.
+    // If a newer snapshot was restored while this checkpoint was being written, leave that snapshot recorded
+    // as the newest, so that it is not deleted.
     if (metadata.index > (this.#newest?.index ?? 0)) {
       this.#newest = metadata;
       this.#bytes = writer.bytes;

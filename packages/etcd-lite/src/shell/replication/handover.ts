@@ -13,12 +13,16 @@ export interface HandoverOptions {
   readonly electionMs: number;
   readonly wake: () => void;
   /**
-   * Called when the leadership transfer ends. Raft rejects proposals during a transfer, so the waiting requests are proposed afterwards.
+   * Called when the leadership transfer ends. Raft rejects proposals during a transfer, so the waiting
+   * requests are proposed afterwards.
    */
   readonly onOver: () => void;
 }
 
-/** Transfers leadership while the current leader is still running, so that the other members need not wait for an election timeout. */
+/**
+ * Transfers leadership while the current leader is still running, so that the other members need not wait for
+ * an election timeout.
+ */
 export class Handover {
   readonly #options: HandoverOptions;
 
@@ -42,7 +46,9 @@ export class Handover {
     }
   }
 
-  /** Transfers leadership to another member before this one stops. Resolves even if no member can take over. */
+  /**
+   * Transfers leadership to another member before this one stops. Resolves even if no member can take over.
+   */
   async toTransferee(): Promise<void> {
     const { raft, leadership, peers, log } = this.#options;
     if (!leadership.isLeader) return;
@@ -58,8 +64,8 @@ export class Handover {
 }
 
 /**
- * Picks the next leader: the up-to-date voter that has been connected the longest (etcd's `longestConnected`), because a newly started
- * process is slow. Returns undefined if there is no candidate.
+ * Picks the next leader: the up-to-date voter that has been connected the longest (etcd's
+ * `longestConnected`), because a newly started process is slow. Returns undefined if there is no candidate.
  */
 export function transfereeOf(
   { id: self, conf, progress }: Pick<Status, 'id' | 'conf' | 'progress'>,

@@ -38,7 +38,10 @@ export class Leadership {
   get term(): number {
     return this.#term;
   }
-  /** Aborted when there has been no leader for three election timeouts. A new signal is created when there is a leader again. */
+  /**
+   * Aborted when there has been no leader for three election timeouts. A new signal is created when there is
+   * a leader again.
+   */
   get lost(): AbortSignal {
     return this.#lost.signal;
   }
@@ -60,8 +63,9 @@ export class Leadership {
   }
 
   /**
-   * Called when the connection to another member has closed. If that member was the leader, this member forgets it and requests (pre-)votes
-   * without waiting for missed heartbeats. The other members only grant their votes if they have lost the leader too.
+   * Called when the connection to another member has closed. If that member was the leader, this member
+   * forgets it and requests (pre-)votes without waiting for missed heartbeats. The other members only grant
+   * their votes if they have lost the leader too.
    */
   peerDisconnected(raftId: string): void {
     if (raftId !== this.#leader || this.#isLeader) return;
@@ -71,11 +75,11 @@ export class Leadership {
   }
 
   /**
-   * Starts an election soon after startup, without waiting for an election timeout. This helps when all members start together and there is
-   * no leader yet.
+   * Starts an election soon after startup, without waiting for an election timeout. This helps when all
+   * members start together and there is no leader yet.
    *
-   * If a leader already exists, the voters reject the vote request, and the leader's next heartbeat reaches this member as usual. In a
-   * single-member cluster, the election starts immediately.
+   * If a leader already exists, the voters reject the vote request, and the leader's next heartbeat reaches
+   * this member as usual. In a single-member cluster, the election starts immediately.
    */
   findLeader(isAlone = false): void {
     if (isAlone) this.#options.campaign();
@@ -86,7 +90,10 @@ export class Leadership {
     this.#lostTimer?.cancel();
   }
 
-  /** Campaigns after a random fraction of the election timeout, so that two surviving members rarely request votes at the same time. */
+  /**
+   * Campaigns after a random fraction of the election timeout, so that two surviving members rarely request
+   * votes at the same time.
+   */
   #campaignSoon(attempt: number): void {
     const { clock, random, electionMs, campaign } = this.#options;
     const delayMs = 5 + random.int(Math.max(1, Math.floor((electionMs / 10) * (attempt + 1))));

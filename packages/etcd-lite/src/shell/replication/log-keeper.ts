@@ -22,38 +22,50 @@ export interface LogKeeperOptions {
 
 const MiB = 1024 * 1024;
 /**
- * Size limits for the applied entries held in memory. When their size exceeds `max`, the oldest entries are dropped until `kept` bytes
- * remain.
+ * Size limits for the applied entries held in memory. When their size exceeds `max`, the oldest entries are
+ * dropped until `kept` bytes remain.
  */
 const MEMORY = { max: 12 * MiB, kept: 4 * MiB };
 /**
- * Limits for the log entries kept in memory by a member without followers. They are low so that entries are dropped while still in V8's
- * young generation, where garbage collection is very cheap.
+ * Limits for the log entries kept in memory by a member without followers. They are low so that entries are
+ * dropped while still in V8's young generation, where garbage collection is very cheap.
  */
 const MEMORY_ALONE = { max: MiB / 2, kept: MiB / 4 };
-/** The maximum size of the entries retained for lagging followers. A follower that is further behind is sent a snapshot. */
+/**
+ * The maximum size of the entries retained for lagging followers. A follower that is further behind is sent a
+ * snapshot.
+ */
 const MEMORY_FOR_FOLLOWERS_MAX = 64 * MiB;
 const MARK_BYTES = MiB / 8;
 
-/** A position in the log. `bytes` is the total size of the applied entries, up to and including the entry at `index`. */
+/**
+ * A position in the log. `bytes` is the total size of the applied entries, up to and including the entry at
+ * `index`.
+ */
 interface Mark {
   readonly index: number;
   readonly bytes: number;
 }
 
 /**
- * Decides how much of the log to retain, and when to write a checkpoint. On disk, it retains everything after the newest checkpoint. In
- * memory, it retains only the entries that other members may need soon, because keeping every entry since the checkpoint could add 50% to
- * the memory that the state uses.
+ * Decides how much of the log to retain, and when to write a checkpoint. On disk, it retains everything after
+ * the newest checkpoint. In memory, it retains only the entries that other members may need soon, because
+ * keeping every entry since the checkpoint could add 50% to the memory that the state uses.
  */
 export class LogKeeper {
   readonly #options: LogKeeperOptions;
   /** Bytes of log entries applied since the newest checkpoint was started. */
   #bytesSinceCheckpoint = 0;
-  /** The total size of all entries applied since startup, and the total size of the entries that were dropped from memory. */
+  /**
+   * The total size of all entries applied since startup, and the total size of the entries that were dropped
+   * from memory.
+   */
   #appliedBytes = 0;
   #goneBytes = 0;
-  /** Each mark is a log index with the total size of the entries applied up to it. A new mark is added about every `MARK_BYTES`. */
+  /**
+   * Each mark is a log index with the total size of the entries applied up to it. A new mark is added about
+   * every `MARK_BYTES`.
+   */
   #marks: Mark[] = [];
   #writing: Promise<void> | undefined;
 
@@ -79,8 +91,8 @@ export class LogKeeper {
   }
 
   /**
-   * Writes the state to disk, so that the log before it can be deleted. Only one checkpoint is written at a time, so a second call waits
-   * for the first.
+   * Writes the state to disk, so that the log before it can be deleted. Only one checkpoint is written at a
+   * time, so a second call waits for the first.
    */
   checkpoint(): Promise<void> {
     this.#writing ??= this.#write()
@@ -90,20 +102,24 @@ export class LogKeeper {
   }
 
   /**
-   * Returns a checkpoint to send to a member that needs entries that are no longer in memory. The checkpoint is recent enough that there is
-   * no gap between it and the in-memory log.
+   * Returns a checkpoint to send to a member that needs entries that are no longer in memory. The checkpoint
+   * is recent enough that there is no gap between it and the in-memory log.
    */
   async snapshot(): Promise<SnapshotSource | undefined> {
     const { checkpointer, raft } = this.#options;
     const isOld = (): boolean => (checkpointer.newest?.index ?? -1) < raft.status().firstIndex - 1;
-    // Try twice, because the first call may just wait for a checkpoint that was already in progress and is too old.
+    // Try twice, because the first call may just wait for a checkpoint that was already in progress and is
+    // too old.
     for (let tries = 0; tries < 2 && isOld(); tries++) await this.checkpoint();
     if (isOld()) return undefined;
     const metadata = checkpointer.newest;
     return metadata && { metadata, path: checkpointer.path(metadata) };
   }
 
-  /** Handles a failed checkpoint. A full disk is not fatal: the log keeps growing until there is space for a later checkpoint. */
+  /**
+   * Handles a failed checkpoint. A full disk is not fatal: the log keeps growing until there is space for a
+   * later checkpoint.
+   */
   #failed(error: unknown): void {
     const { log, fatal } = this.#options;
     if (isDiskFull(error)) log.error('no space left for a checkpoint', { err: error });
@@ -114,8 +130,9 @@ export class LogKeeper {
     const { checkpointer, snapshotCount, stateBytes } = this.#options;
     const { newest, bytes } = checkpointer;
     if (this.#writing !== undefined || applied - (newest?.index ?? 0) < snapshotCount) return false;
-    // Wait until the new log entries add up to half the size of the last checkpoint. Otherwise, rewriting a large state would dominate disk
-    // I/O. If compaction has since made the state smaller, use its current size as the reference instead.
+    // Wait until the new log entries add up to half the size of the last checkpoint. Otherwise, rewriting a
+    // large state would dominate disk I/O. If compaction has since made the state smaller, use its current
+    // size as the reference instead.
     return this.#bytesSinceCheckpoint >= Math.min(bytes, stateBytes()) / 2;
   }
 
@@ -141,7 +158,10 @@ export class LogKeeper {
     this.#forget(this.#marks.findLast(isOld)?.index ?? 0);
   }
 
-  /** Returns the highest index that all recently active followers have, or will have once they receive their snapshot. */
+  /**
+   * Returns the highest index that all recently active followers have, or will have once they receive their
+   * snapshot.
+   */
   #neededByOthers(): number {
     const { raft, checkpointer } = this.#options;
     const others = Object.entries(raft.status().progress).filter(([id]) => id !== raft.id);

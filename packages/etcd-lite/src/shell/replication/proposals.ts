@@ -40,7 +40,10 @@ interface Waiter {
   reject(error: unknown): void;
 }
 
-/** The maximum number of pending requests. Further requests are rejected with etcd's "too many requests" error. */
+/**
+ * The maximum number of pending requests. Further requests are rejected with etcd's "too many requests"
+ * error.
+ */
 const WAITERS_MAX = 5000;
 
 export class Proposals {
@@ -62,11 +65,11 @@ export class Proposals {
   }
 
   /**
-   * Proposes a request, and resolves with the response once this member has applied it. Rejects if the request fails or times out. After a
-   * timeout, the outcome is unknown.
+   * Proposes a request, and resolves with the response once this member has applied it. Rejects if the
+   * request fails or times out. After a timeout, the outcome is unknown.
    *
-   * Set `isForThisTerm` for a request that may be invalid under another leader. If the term changes, such a request is rejected instead of
-   * being proposed again (LEASE-2).
+   * Set `isForThisTerm` for a request that may be invalid under another leader. If the term changes, such a
+   * request is rejected instead of being proposed again (LEASE-2).
    */
   propose(body: RequestBody, isForThisTerm = false): Promise<Init<object>> {
     return new Promise((resolve, reject) => {
@@ -94,7 +97,10 @@ export class Proposals {
     for (const waiter of this.#waiters.values()) if (waiter.term === undefined) this.#proposeAgain(waiter);
   }
 
-  /** Called when the first entry of `term` has been applied. Proposals from earlier terms can no longer be applied after that. */
+  /**
+   * Called when the first entry of `term` has been applied. Proposals from earlier terms can no longer be
+   * applied after that.
+   */
   termApplied(term: number): void {
     for (const waiter of this.#waiters.values()) {
       if (waiter.term === undefined || waiter.term >= term) continue;
@@ -104,8 +110,8 @@ export class Proposals {
   }
 
   /**
-   * Called when a snapshot has replaced the state. The snapshot may or may not include the requests that were already proposed, so they are
-   * rejected: proposing them again could apply them twice (SM-3).
+   * Called when a snapshot has replaced the state. The snapshot may or may not include the requests that were
+   * already proposed, so they are rejected: proposing them again could apply them twice (SM-3).
    */
   restored(): void {
     for (const waiter of this.#waiters.values()) {

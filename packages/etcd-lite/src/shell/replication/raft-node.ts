@@ -36,8 +36,8 @@ export interface RaftNodeOptions {
   /** One unit of Raft's logical time. */
   readonly tickMs: number;
   /**
-   * Writes a record to the log. It is durable when the promise resolves. With `mayBlock`, the write may complete synchronously, in which
-   * case this returns undefined.
+   * Writes a record to the log. It is durable when the promise resolves. With `mayBlock`, the write may
+   * complete synchronously, in which case this returns undefined.
    */
   readonly append: (record: Init<WalRecord>, mayBlock: boolean) => Promise<void> | undefined;
   readonly send: (messages: readonly Message[]) => void;
@@ -47,11 +47,15 @@ export interface RaftNodeOptions {
   readonly reads: (reads: readonly ReadState[]) => void;
   readonly leadership: (state: SoftState) => void;
   /**
-   * Called when there is a new leader. Requests that are proposed from within this callback are sent without delay. A leader includes them
-   * in its first append messages, and a follower forwards them to the leader in the current round.
+   * Called when there is a new leader. Requests that are proposed from within this callback are sent without
+   * delay. A leader includes them in its first append messages, and a follower forwards them to the leader in
+   * the current round.
    */
   readonly leaderKnown: () => void;
-  /** Called just before each Raft round, so that requests that arrived in this event loop iteration can still join the round. */
+  /**
+   * Called just before each Raft round, so that requests that arrived in this event loop iteration can still
+   * join the round.
+   */
   readonly beforeRound: () => void;
   /** Called when the disk has failed or an invariant was violated. The process must exit. */
   readonly fatal: (error: unknown) => void;
@@ -81,13 +85,16 @@ export class RaftNode {
   #isStopped = false;
   #isDriving = false;
   #driving: Promise<void> | undefined;
-  /** Hard state in which only the commit index has changed. It is written together with the next WAL record. */
+  /**
+   * Hard state in which only the commit index has changed. It is written together with the next WAL record.
+   */
   #commitOnly: Ready['hardState'];
   #tickTimer: Timer | undefined;
   #isLeader = false;
   #leader: string | undefined;
   /**
-   * Counts the ticks that ran more than one interval late while this member was the leader. Late ticks suggest that the process is starved.
+   * Counts the ticks that ran more than one interval late while this member was the leader. Late ticks
+   * suggest that the process is starved.
    */
   lateHeartbeats = 0;
 
@@ -108,16 +115,18 @@ export class RaftNode {
   }
 
   /**
-   * Processes Raft's new input in a microtask. Unlike `wake`, it never waits for the end of the event loop iteration. It is used during
-   * leader changes, because clients cannot be served until the change is complete.
+   * Processes Raft's new input in a microtask. Unlike `wake`, it never waits for the end of the event loop
+   * iteration. It is used during leader changes, because clients cannot be served until the change is
+   * complete.
    */
   runSoon(): void {
     queueMicrotask(() => this.#round());
   }
 
   /**
-   * Schedules a round of processing, because Raft has new input. With concurrent requests, the round runs at the end of this event loop
-   * iteration, so that they share one disk write. For a single request, it runs in a microtask, so that the response is sent immediately.
+   * Schedules a round of processing, because Raft has new input. With concurrent requests, the round runs at
+   * the end of this event loop iteration, so that they share one disk write. For a single request, it runs in
+   * a microtask, so that the response is sent immediately.
    */
   wake(): void {
     if (this.#isAwake || this.#isStopped) return;
@@ -161,8 +170,8 @@ export class RaftNode {
   }
 
   /**
-   * The first half of the Raft loop. Takes each pending `Ready` from Raft, and immediately does the work that does not have to wait for a
-   * disk write.
+   * The first half of the Raft loop. Takes each pending `Ready` from Raft, and immediately does the work that
+   * does not have to wait for a disk write.
    */
   #take(): void {
     const { raft, send, leadership, leaderKnown, beforeRound } = this.#options;
@@ -180,8 +189,8 @@ export class RaftNode {
         leadership(ready.softState);
       }
       this.#taken.push({ ready, isPersisted: false, isApplied: false });
-      // A leader applies committed entries before it writes new ones to disk, because its clients are waiting. A follower writes to disk
-      // first, because the leader is waiting for that write.
+      // A leader applies committed entries before it writes new ones to disk, because its clients are
+      // waiting. A follower writes to disk first, because the leader is waiting for that write.
       if (this.#isLeader || this.#isDriving) this.#applyDurable();
       // Each read then waits until its own index has been applied.
       if (ready.reads.length > 0) this.#options.reads(ready.reads);
@@ -189,11 +198,12 @@ export class RaftNode {
   }
 
   /**
-   * The second half of the Raft loop. For each Ready, it writes to disk, sends the messages that were waiting for that write, restores any
-   * snapshot, applies entries and calls `advance`. The returned promise never rejects.
+   * The second half of the Raft loop. For each Ready, it writes to disk, sends the messages that were waiting
+   * for that write, restores any snapshot, applies entries and calls `advance`. The returned promise never
+   * rejects.
    *
-   * A step that completes synchronously is not awaited. With a fast disk and a single client, a write is therefore persisted, committed,
-   * applied and answered in one event loop iteration.
+   * A step that completes synchronously is not awaited. With a fast disk and a single client, a write is
+   * therefore persisted, committed, applied and answered in one event loop iteration.
    *
    * `#isDriving` is cleared as soon as no Ready is left, so that the next Ready starts this loop again.
    */
@@ -210,7 +220,8 @@ export class RaftNode {
           const { ready } = taken;
           taken.isPersisted = true;
           raft.persisted(ready);
-          if (ready.messagesAfterWrite.length > 0) send(ready.messagesAfterWrite); // votes and acknowledgements
+          // votes and acknowledgements
+          if (ready.messagesAfterWrite.length > 0) send(ready.messagesAfterWrite);
           if (ready.snapshot !== undefined) {
             await restore(ready.snapshot.metadata);
             this.#apply(taken);
@@ -222,7 +233,8 @@ export class RaftNode {
         this.#take();
       }
     } catch (error) {
-      // Ignore errors after a stop, because a write that is waiting for disk space is expected to fail when the member stops.
+      // Ignore errors after a stop, because a write that is waiting for disk space is expected to fail when
+      // the member stops.
       if (!this.#isStopped) this.#fail(error);
     } finally {
       this.#isDriving = false;
@@ -230,20 +242,24 @@ export class RaftNode {
   }
 
   /**
-   * Returns the next Readies that can be written together. A Ready with a snapshot is written alone, because the state must be restored
-   * before the next write.
+   * Returns the next Readies that can be written together. A Ready with a snapshot is written alone, because
+   * the state must be restored before the next write.
    */
   #nextBatch(): readonly Taken[] {
     const snapshotAt = this.#taken.findIndex(({ ready }) => ready.snapshot !== undefined);
     return this.#taken.slice(0, snapshotAt < 0 ? undefined : Math.max(1, snapshotAt));
   }
 
-  /** Writes the batch as one record. Returns undefined if the write completed synchronously, or if nothing has to be persisted. */
+  /**
+   * Writes the batch as one record. Returns undefined if the write completed synchronously, or if nothing has
+   * to be persisted.
+   */
   #write(batch: readonly Taken[]): Promise<void> | undefined {
     const record = this.#recordOf(batch.map(({ ready }) => ready));
     let written: Promise<void> | undefined;
     if (record !== undefined) {
-      // A single entry or a vote may be written synchronously, because a client or a candidate is waiting for this one write.
+      // A single entry or a vote may be written synchronously, because a client or a candidate is waiting for
+      // this one write.
       const isLone = record.snapshot === null && (record.entries?.length ?? 0) <= 1;
       written = this.#options.append(record, isLone);
       if (written !== undefined) this.#applyDurable();
@@ -252,8 +268,8 @@ export class RaftNode {
   }
 
   /**
-   * Merges the batch into one WAL record. Returns undefined if nothing needs to be synced now, since a new commit index alone can be
-   * written later.
+   * Merges the batch into one WAL record. Returns undefined if nothing needs to be synced now, since a new
+   * commit index alone can be written later.
    */
   #recordOf(batch: readonly Ready[]): Init<WalRecord> | undefined {
     const hardState = batch.findLast((ready) => ready.hardState !== undefined)?.hardState ?? this.#commitOnly;
@@ -269,7 +285,10 @@ export class RaftNode {
     };
   }
 
-  /** Applies the committed entries that are already on disk. It stops when it reaches a snapshot that has to be restored (NODE-3). */
+  /**
+   * Applies the committed entries that are already on disk. It stops when it reaches a snapshot that has to
+   * be restored (NODE-3).
+   */
   #applyDurable(): void {
     let unwritten = Number.POSITIVE_INFINITY;
     for (const taken of this.#taken) {
@@ -278,7 +297,8 @@ export class RaftNode {
       if (isApplied) continue;
       const last = ready.committed.at(-1)?.index ?? 0;
       if (ready.snapshot !== undefined || last >= unwritten) return;
-      // A configuration change may only be passed to the Raft core once all earlier entries have been applied.
+      // A configuration change may only be passed to the Raft core once all earlier entries have been
+      // applied.
       const isFirst = taken === this.#taken[0];
       if (!isFirst && ready.committed.some(({ type }) => type === 'conf-change')) return;
       this.#apply(taken);

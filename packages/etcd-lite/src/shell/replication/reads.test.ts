@@ -3,7 +3,10 @@ import { describe, test } from 'node:test';
 import { FakeClock } from '@kubelab/component-base/testing';
 import { LinearizableReads } from './reads.ts';
 
-/** Creates `LinearizableReads` for a member that has applied no entries, and records the context of each read-index request. */
+/**
+ * Creates `LinearizableReads` for a member that has applied no entries, and records the context of each
+ * read-index request.
+ */
 function reads(firstContext: number) {
   const asked: string[] = [];
   const made = new LinearizableReads({

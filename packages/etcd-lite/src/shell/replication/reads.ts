@@ -6,8 +6,8 @@ export interface ReadsOptions {
   readonly clock: Clock;
   readonly timeoutMs: number;
   /**
-   * The starting value for the context numbers that identify read-index requests. It prevents a response to a request from before a restart
-   * from being matched to a new request.
+   * The starting value for the context numbers that identify read-index requests. It prevents a response to a
+   * request from before a restart from being matched to a new request.
    */
   readonly firstContext: number;
   readonly readIndex: (context: string) => ReadOutcome;
@@ -27,8 +27,8 @@ interface Batch {
 const RETRY_MS = 500;
 
 /**
- * Linearizable reads. All reads of one event loop iteration share one read-index request to the leader, and wait until this member has
- * applied everything up to the returned index.
+ * Linearizable reads. All reads of one event loop iteration share one read-index request to the leader, and
+ * wait until this member has applied everything up to the returned index.
  * Invariants
  *   READ-1  a read is served from a state that contains every write acknowledged before the read arrived
  */
@@ -84,7 +84,10 @@ export class LinearizableReads {
     for (const { batch } of ready) batch.done.resolve();
   }
 
-  /** Called when the leader changes. Resends pending read-index requests, because the new leader has not seen them. */
+  /**
+   * Called when the leader changes. Resends pending read-index requests, because the new leader has not seen
+   * them.
+   */
   leaderKnown(): void {
     for (const batch of [...this.#asked.values()]) this.#ask(batch);
   }
@@ -101,7 +104,8 @@ export class LinearizableReads {
 
   #ask(batch: Batch): void {
     this.#asked.delete(batch.context);
-    // Use a new context for each attempt, because a late response to the previous attempt might come from a deposed leader.
+    // Use a new context for each attempt, because a late response to the previous attempt might come from a
+    // deposed leader.
     batch.context = String(++this.#contextCount);
     batch.askedMs = this.#options.clock.monotonic();
     this.#asked.set(batch.context, batch);

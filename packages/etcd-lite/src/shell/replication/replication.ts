@@ -14,7 +14,10 @@ export interface ReplicationOptions extends Omit<RaftNodeOptions, 'raft' | 'send
   readonly firstId: number;
 }
 
-/** A member's Raft machinery: the Raft core, its driver, the messages to other members, and the pending proposals. */
+/**
+ * A member's Raft machinery: the Raft core, its driver, the messages to other members, and the pending
+ * proposals.
+ */
 export class Replication {
   readonly raft: Raft;
   readonly node: RaftNode;
@@ -61,7 +64,8 @@ export class Replication {
   }
 
   /**
-   * Stops replication, and waits for any write in progress to finish. Stop `proposals` first, or requests will wait until they time out.
+   * Stops replication, and waits for any write in progress to finish. Stop `proposals` first, or requests
+   * will wait until they time out.
    */
   async stop(): Promise<void> {
     await this.node.stop();

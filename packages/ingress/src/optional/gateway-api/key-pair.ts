@@ -5,7 +5,10 @@ import type { DeepReadonly } from '@kubelab/client';
 import { attempt } from '@kubelab/component-base';
 import type { Certificate } from '../../core/routes.ts';
 
-/** Parsing a certificate takes milliseconds, and the listeners are validated again after every change of an endpoint. */
+/**
+ * Parsing a certificate takes milliseconds, and the listeners are validated again after every change of an
+ * endpoint.
+ */
 const parsed = new WeakMap<object, Certificate | undefined>();
 
 /** Returns the Secret's certificate and key, or undefined if a server could not use them. */

@@ -9,7 +9,10 @@ import { type DeepReadonly, type Informer, type InformerFactory, watch, type Wat
 import { harmless } from '@kubelab/component-base/errors';
 import { GROUP } from './core/types.ts';
 
-/** The API versions in order of preference. The fields that this controller uses are the same in every version. */
+/**
+ * The API versions in order of preference. The fields that this controller uses are the same in every
+ * version.
+ */
 const VERSIONS = ['v1', 'v1beta1', 'v1alpha3', 'v1alpha2'];
 
 export interface OptionalKindOptions {
@@ -19,7 +22,10 @@ export interface OptionalKindOptions {
   readonly onChange: () => void;
 }
 
-/** An optional Gateway API kind, which is watched in its preferred version for as long as the cluster serves it. */
+/**
+ * An optional Gateway API kind, which is watched in its preferred version for as long as the cluster serves
+ * it.
+ */
 export class OptionalKind<T extends KubeObject> {
   readonly #options: OptionalKindOptions;
   #definition: Informer<CustomResourceDefinition> | undefined;
@@ -33,7 +39,8 @@ export class OptionalKind<T extends KubeObject> {
     const definitions = this.#options.createInformers();
     this.#definition = followDefinition(definitions, this.#options.plural, (served) => this.#follow(served));
     definitions.start(signal);
-    // Call `onChange` after the initial sync too, because the informer emits no event if the CRD does not exist.
+    // Call `onChange` after the initial sync too, because the informer emits no event if the CRD does not
+    // exist.
     definitions
       .waitForSync(signal)
       .then(this.#options.onChange, harmless('only an abort interrupts the wait'));
@@ -75,7 +82,10 @@ export class OptionalKind<T extends KubeObject> {
   }
 }
 
-/** Calls `onChange` with the served versions of a Gateway API kind, or with undefined if its definition is not established. */
+/**
+ * Calls `onChange` with the served versions of a Gateway API kind, or with undefined if its definition is not
+ * established.
+ */
 export function followDefinition(
   informers: InformerFactory,
   plural: string,

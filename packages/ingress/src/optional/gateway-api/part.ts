@@ -1,11 +1,11 @@
 /**
  * Implements the Gateway API, which serves Gateways and their routes alongside Ingresses.
  *
- * `watcher.ts` watches the objects and writes their status, `core/` compiles listeners and routes, and `ports.ts` opens the ports.
- * `tls-port.ts` and `udp-forward.ts` handle non-HTTP traffic.
+ * `watcher.ts` watches the objects and writes their status, `core/` compiles listeners and routes, and
+ * `ports.ts` opens the ports. `tls-port.ts` and `udp-forward.ts` handle non-HTTP traffic.
  *
- * The CRDs are installed by a second optional part, `optional/gateway-api/` in `controller-manager`. Each of the two parts is registered in
- * its package's `optional/parts.ts`.
+ * The CRDs are installed by a second optional part, `optional/gateway-api/` in `controller-manager`. Each of
+ * the two parts is registered in its package's `optional/parts.ts`.
  */
 import type { OptionalPart } from '../part.ts';
 import { GatewayPorts } from './ports.ts';

@@ -14,7 +14,10 @@ import { portKey, type ServedPort } from './core/node-ports.ts';
 import { UdpForwarder } from './udp-forward.ts';
 import { TlsPort } from './tls-port.ts';
 
-/** Serves the listeners of Gateways. The nodes' ports 80 and 443 are shared with Ingresses. This class opens any other ports itself. */
+/**
+ * Serves the listeners of Gateways. The nodes' ports 80 and 443 are shared with Ingresses. This class opens
+ * any other ports itself.
+ */
 export class GatewayPorts implements ServerPart {
   readonly #server: IngressServer;
   readonly #ports: () => ReadonlyMap<string, ServedPort>;

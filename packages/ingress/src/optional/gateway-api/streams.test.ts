@@ -176,7 +176,10 @@ suite('connections through Gateways', () => {
       ]),
     });
 
-  /** A Gateway whose only route leads to a backend that answers with the Gateway's name. `nodePort` is behind its address. */
+  /**
+   * A Gateway whose only route leads to a backend that answers with the Gateway's name. `nodePort` is behind
+   * its address.
+   */
   async function gatewayNamed(name: string, more: Partial<ServedListener> & { port: number }) {
     const backend = await listening(createHttpServer((_request, response) => response.end(name)));
     const nodePort = await freePort();

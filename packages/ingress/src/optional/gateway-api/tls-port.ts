@@ -19,7 +19,10 @@ interface TlsPortOptions {
   readonly targets: (candidate: Candidate) => Target[];
 }
 
-/** A TLS port. The SNI host name selects the listener, which decides on the certificate, the check of the client, and passthrough. */
+/**
+ * A TLS port. The SNI host name selects the listener, which decides on the certificate, the check of the
+ * client, and passthrough.
+ */
 export class TlsPort {
   readonly #options: TlsPortOptions;
   /** The servers that terminate TLS, by `settingsOf` their listeners. */
@@ -51,7 +54,10 @@ export class TlsPort {
     });
   }
 
-  /** On a shared port, a listener does not keep other hosts away from the Ingresses, unless it has a route for them. */
+  /**
+   * On a shared port, a listener does not keep other hosts away from the Ingresses, unless it has a route for
+   * them.
+   */
   #choose(host: string): Candidate | undefined {
     const { listeners, isShared } = this.#options;
     return candidatesFor(listeners(), host).find(
@@ -77,7 +83,8 @@ export class TlsPort {
   #createHttps(served: ServedListener | undefined): Server {
     const { server, listener, isShared } = this.#options;
     const { hostname = '', certificate, clientAuthorities } = served ?? {};
-    // On a shared port, an Ingress's certificate takes precedence over that of a listener without a host name.
+    // On a shared port, an Ingress's certificate takes precedence over that of a listener without a host
+    // name.
     return server.createTls({ ...listener, clientAuthorities }, certificate, isShared && hostname === '');
   }
 

@@ -22,9 +22,15 @@ import {
   type StreamRoute,
 } from './core/types.ts';
 
-/** The maximum random delay before a status write. The controller runs on every node, and the delay usually lets just one of them write. */
+/**
+ * The maximum random delay before a status write. The controller runs on every node, and the delay usually
+ * lets just one of them write.
+ */
 const STATUS_DELAY_MS = 500;
-/** Ports are updated without a random delay, so that all nodes listen by the time that one of them writes the status. */
+/**
+ * Ports are updated without a random delay, so that all nodes listen by the time that one of them writes the
+ * status.
+ */
 const PORTS_DELAY_MS = 20;
 const EMPTY: GatewayPlan = {
   listeners: [],
@@ -37,14 +43,17 @@ const EMPTY: GatewayPlan = {
 };
 
 /**
- * Maintains the table of Gateways and their routes, and writes their status. If the cluster does not have these kinds, it waits until they
- * are installed.
+ * Maintains the table of Gateways and their routes, and writes their status. If the cluster does not have
+ * these kinds, it waits until they are installed.
  */
 export class GatewayWatcher {
   readonly #deps: IngressDeps;
   readonly #onListeners: () => void;
   readonly #definitions: InformerFactory;
-  /** Informers for GatewayClasses and Gateways. Other kinds are only watched while this controller manages at least one Gateway. */
+  /**
+   * Informers for GatewayClasses and Gateways. Other kinds are only watched while this controller manages at
+   * least one Gateway.
+   */
   #gateways: Watched | undefined;
   #routes: Watched | undefined;
   readonly #kinds;
@@ -155,8 +164,8 @@ export class GatewayWatcher {
   }
 
   /**
-   * Starts or stops watches immediately, and schedules an update of the ports and the status. The status is delayed to give another node
-   * the chance to write it first.
+   * Starts or stops watches immediately, and schedules an update of the ports and the status. The status is
+   * delayed to give another node the chance to write it first.
    */
   #lookSoon(): void {
     const hasGateway = this.#hasGateway();
@@ -193,7 +202,10 @@ export class GatewayWatcher {
     return [grpc, ...streams.map(({ routes }) => routes), policies, listenerSets];
   }
 
-  /** Whether all caches have synced. Until then, a status could wrongly report that a Service or a Secret does not exist. */
+  /**
+   * Whether all caches have synced. Until then, a status could wrongly report that a Service or a Secret does
+   * not exist.
+   */
   #isComplete(): boolean {
     const isSynced = this.#gateways?.hasSynced() === true && this.#routes?.hasSynced() === true;
     return (
@@ -262,7 +274,8 @@ export class GatewayWatcher {
     try {
       await client.patch(type, { name, namespace }, patch, { type: 'merge', subresource: 'status' });
     } catch (error) {
-      // Another node has written the status, or the object has changed. The next watch event for the object triggers a retry.
+      // Another node has written the status, or the object has changed. The next watch event for the object
+      // triggers a retry.
       if (isStatus(error, 'Conflict') || isStatus(error, 'NotFound')) return;
       log.warn('failed to write status', {
         kind: type.kind,
@@ -274,7 +287,8 @@ export class GatewayWatcher {
 }
 
 /**
- * Updates this controller's entries in a status list that it shares with other controllers. Returns undefined if nothing has to be written.
+ * Updates this controller's entries in a status list that it shares with other controllers. Returns undefined
+ * if nothing has to be written.
  */
 function withOurs<T extends { readonly controllerName: string }>(
   before: readonly T[] = [],

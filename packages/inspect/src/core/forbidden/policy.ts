@@ -15,7 +15,10 @@ export const CLUSTER_ROLES = rbacKind('ClusterRole');
 export const ROLE_BINDINGS = rbacKind('RoleBinding');
 export const CLUSTER_ROLE_BINDINGS = rbacKind('ClusterRoleBinding');
 
-/** The verbs of ordinary requests. Others, such as `bind`, may apply to resources that discovery does not list. */
+/**
+ * The verbs of ordinary requests. Others, such as `bind`, may apply to resources that discovery does not
+ * list.
+ */
 export const VERBS = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete', 'deletecollection', '*'];
 
 /** A Role, or a ClusterRole if it has no namespace. */

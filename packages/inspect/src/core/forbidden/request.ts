@@ -134,7 +134,10 @@ export function resourceOf({ resource, subresource }: RequestAttributes): string
   return subresource === '' ? resource : `${resource}/${subresource}`;
 }
 
-/** Reports whether a rule's `word` is a name that kubectl accepts for the resource. RBAC accepts only the plural. */
+/**
+ * Reports whether a rule's `word` is a name that kubectl accepts for the resource. RBAC accepts only the
+ * plural.
+ */
 export function isNameOf({ resource, singularName, shortNames }: DiscoveredResource, word: string): boolean {
   return [resource, singularName, ...shortNames].includes(word.toLowerCase().split('.')[0] ?? '');
 }

@@ -78,7 +78,10 @@ function mentions(role: AnyRole | undefined, { group, resource }: Mistake): bool
   );
 }
 
-/** Returns undefined if the mistake is harmless, because other bindings give the role's subjects that resource. */
+/**
+ * Returns undefined if the mistake is harmless, because other bindings give the role's subjects that
+ * resource.
+ */
 export function explainMistake(role: AnyRole, mistake: Mistake, policy: Policy): Explanation | undefined {
   const { cause, rule, entry, group, resource } = mistake;
   const bindings = policy.bindings.filter((binding) => refersTo(binding, role));

@@ -136,7 +136,8 @@ function whyNoRole(facts: Known<Binding>, roles: readonly AnyRole[]): Explanatio
 
 /**
  * Charts bind the accounts of optional software in other namespaces, such as Prometheus. So a missing account
- * is a problem only if another one was probably meant, or if it belongs next to a binding that has no other use.
+ * is a problem only if another one was probably meant, or if it belongs next to a binding that has no other
+ * use.
  */
 function whyNoAccount(facts: Known<Binding, BindingFacts>): Finding | undefined {
   const { object, missing = [], accounts = [] } = facts;

@@ -1,4 +1,7 @@
-/** Follows a connection from its destination address to a socket, in the order in which the nodes' packet rules apply. */
+/**
+ * Follows a connection from its destination address to a socket, in the order in which the nodes' packet
+ * rules apply.
+ */
 import type { Node, Service } from '@kubelab/api';
 import { cniPluginsOf, otherEnforcerOf } from '@kubelab/api/cni';
 import { isNodeReady } from '@kubelab/api/conditions';
@@ -262,7 +265,10 @@ async function toEndpoints(
   ];
 }
 
-/** Applies the client's egress policies. They exempt the pod itself, and its node except for DNS and the ingress controller. */
+/**
+ * Applies the client's egress policies. They exempt the pod itself, and its node except for DNS and the
+ * ingress controller.
+ */
 function leave(trip: Trip, to: Target): Step[] {
   const { client, node } = trip;
   if (

@@ -1,4 +1,7 @@
-/** Predicts the path of a request, for `kubelab why --to` and the dashboard. It only reads, and sends nothing to an application. */
+/**
+ * Predicts the path of a request, for `kubelab why --to` and the dashboard. It only reads, and sends nothing
+ * to an application.
+ */
 import type { IngressClass, Pod } from '@kubelab/api';
 import { isBuiltInClass, webPortsOf } from '@kubelab/api/addons';
 import { isNodeReady } from '@kubelab/api/conditions';
@@ -43,7 +46,9 @@ export interface PathRequest extends PathOptions {
 export interface RequestPath {
   readonly outcome: 'healthy' | 'problem' | 'unknown';
   readonly summary: string;
-  /** If the request can take several ways, these are the steps of the worst. They end at the first that fails. */
+  /**
+   * If the request can take several ways, these are the steps of the worst. They end at the first that fails.
+   */
   readonly steps: readonly PathStep[];
   readonly cause: Cause | undefined;
   /** True if only some connection attempts are known to fail. */
@@ -69,7 +74,9 @@ export function parseDestination(text: string) {
   return { url, port, host: url.hostname.toLowerCase().replace(/^\[|\]$/g, '') };
 }
 
-/** Rejects only if the URL is invalid or the client pod cannot be read. Other failures are listed in `unread`. */
+/**
+ * Rejects only if the URL is invalid or the client pod cannot be read. Other failures are listed in `unread`.
+ */
 export async function followRequest(source: Read, request: PathRequest, nowMs: number): Promise<RequestPath> {
   const { url, host, port } = parseDestination(request.to);
   const read = remembering(source);

@@ -71,7 +71,10 @@ export async function checkSocket(trip: Trip, pod: Pod, { address, port }: Targe
   return stopped > 0 ? withDiagnosis(trip, PODS, pod, step) : step;
 }
 
-/** Suggests another protocol or targetPort, but only if the Service's port works for no endpoint now, and would then work for all. */
+/**
+ * Suggests another protocol or targetPort, but only if the Service's port works for no endpoint now, and
+ * would then work for all.
+ */
 export async function portAdvice(
   trip: Trip,
   service: Service,

@@ -1,4 +1,6 @@
-/** Resolves a host name as a pod would: with /etc/hosts, the search list of its resolv.conf, and cluster DNS. */
+/**
+ * Resolves a host name as a pod would: with /etc/hosts, the search list of its resolv.conf, and cluster DNS.
+ */
 import type { Pod, Service } from '@kubelab/api';
 import { isNodeReady } from '@kubelab/api/conditions';
 import { parseCorefile } from '@kubelab/api/corefile';
@@ -160,7 +162,10 @@ async function whyNoRecords({ trip, host }: Query, answers: readonly Answer[]): 
   return await withDiagnosis(trip, SERVICES, service, step);
 }
 
-/** Explains a name that cluster DNS does not know. `alias` is set if the name is that of an ExternalName Service. */
+/**
+ * Explains a name that cluster DNS does not know. `alias` is set if the name is that of an ExternalName
+ * Service.
+ */
 function whyUnresolved(query: Query, alias: Answer | undefined): Step {
   const { trip, host } = query;
   const isOutside = alias ? !alias.name.endsWith(`.${trip.clusterDomain}`) : !isClusterName(query);
@@ -201,7 +206,10 @@ function whyNoService(query: Query): Step {
   );
 }
 
-/** A pod only has a name below the Service that is its `subdomain`. A StatefulSet sets that field from `serviceName`. */
+/**
+ * A pod only has a name below the Service that is its `subdomain`. A StatefulSet sets that field from
+ * `serviceName`.
+ */
 function whyNoPodRecord(trip: Trip, host: string, service: Service): Step | undefined {
   const { namespace, name } = service.metadata;
   const selector = labelSetMatcher(service.spec.selector);

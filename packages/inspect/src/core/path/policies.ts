@@ -137,7 +137,8 @@ export function checkPolicies(
   const node = trip.nodeNamed(pod.spec.nodeName);
   const enforcer = otherEnforcerOf(node);
   const plugin = enforcer ?? cniPluginsOf(node)[0];
-  // Kubernetes defines the result between two pods. How nodes and translated addresses count is up to the plugin.
+  // Kubernetes defines the result between two pods. How nodes and translated addresses count is up to the
+  // plugin.
   if (plugin !== undefined && (enforcer === undefined || trip.podAt(other ?? '') === undefined))
     return unsure(name, `${text} kubelab cannot see how that is enforced with ${plugin}.`);
   const note =
@@ -145,7 +146,10 @@ export function checkPolicies(
   return failed(name, 'network-policy', text + note, next);
 }
 
-/** Names the other end of a connection. `entry` selects it in a rule, if that is possible without selecting much else. */
+/**
+ * Names the other end of a connection. `entry` selects it in a rule, if that is possible without selecting
+ * much else.
+ */
 function describePeer(
   trip: Trip,
   address: string | undefined,

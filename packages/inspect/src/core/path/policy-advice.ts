@@ -36,7 +36,9 @@ export function stableLabels({ metadata: { labels = {} } }: Pod) {
   return Object.fromEntries(Object.entries(labels).filter(([key]) => !CHANGING_LABELS.test(key)));
 }
 
-/** A rule is only corrected if its author must have meant this connection. Otherwise it may be right as it is. */
+/**
+ * A rule is only corrected if its author must have meant this connection. Otherwise it may be right as it is.
+ */
 export function explainDenial(denial: Denial): { mistake: string; next: Steps } {
   const certain = listedByHand(denial) ?? confusedWithService(denial) ?? confusedWithName(denial);
   if (certain !== undefined) return certain;
@@ -45,7 +47,9 @@ export function explainDenial(denial: Denial): { mistake: string; next: Steps } 
   return { mistake: mistake ?? '', next: advise`${first}${allowStep(denial)}` };
 }
 
-/** Pods' addresses are reused, so an EndpointSlice that nothing keeps up to date can lead to an unrelated pod. */
+/**
+ * Pods' addresses are reused, so an EndpointSlice that nothing keeps up to date can lead to an unrelated pod.
+ */
 function listedByHand({ trip, to }: Denial) {
   const { hostname } = trip.url;
   const isListed = (service: Service) =>
@@ -63,7 +67,10 @@ function listedByHand({ trip, to }: Denial) {
   };
 }
 
-/** Finds a rule that has the Service's address or port, although policies apply after kube-proxy has replaced them. */
+/**
+ * Finds a rule that has the Service's address or port, although policies apply after kube-proxy has replaced
+ * them.
+ */
 function confusedWithService(denial: Denial) {
   const { trip, to, rules, open, peer } = denial;
   const isTarget = ({ endpoints }: ReturnType<Trip['slices']>[number]) =>
@@ -128,7 +135,9 @@ function confusedWithName(denial: Denial) {
   return undefined;
 }
 
-/** Returns the namespace of the other end. kubelab's DNS and ingress controller count as pods in kube-system. */
+/**
+ * Returns the namespace of the other end. kubelab's DNS and ingress controller count as pods in kube-system.
+ */
 function namespaceOf({ trip, peer, other }: Denial) {
   const name =
     trip.podAt(other ?? '')?.metadata.namespace ?? peer.entry?.namespaceSelector?.matchLabels?.[NAME_LABEL];
@@ -226,7 +235,9 @@ function correctStep(denial: Denial, rule: Rule): Steps {
   return advise`With ${edit}, replace \`spec.${direction}[${rule.index}]\` by ${offer}.`;
 }
 
-/** The new policy selects a subset of the pods that the existing one selects, so it isolates no further pod. */
+/**
+ * The new policy selects a subset of the pods that the existing one selects, so it isolates no further pod.
+ */
 function allowStep(denial: Denial): Steps {
   const { direction, pod, peer, to, trip } = denial;
   if (peer.entry === undefined)

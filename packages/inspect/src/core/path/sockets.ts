@@ -26,7 +26,9 @@ export async function readSockets(read: Read, { metadata, spec }: Pod): Promise<
   }
 }
 
-/** A socket on `::` counts for IPv4 too, as is Linux's default. The kernel's tables do not show IPV6_V6ONLY. */
+/**
+ * A socket on `::` counts for IPv4 too, as is Linux's default. The kernel's tables do not show IPV6_V6ONLY.
+ */
 export function acceptsAt(
   sockets: readonly ListeningSocket[],
   protocol: string,

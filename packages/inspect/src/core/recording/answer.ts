@@ -14,8 +14,8 @@ export interface RecordedAnswer {
 }
 
 /**
- * Responds to a dashboard request from the recording. If the request specifies no exact revision, the state at the end of the recording is
- * returned.
+ * Responds to a dashboard request from the recording. If the request specifies no exact revision, the state
+ * at the end of the recording is returned.
  */
 export function answerFrom(replay: Replay, url: string, accept = ''): RecordedAnswer {
   const [path = '', search = ''] = url.split('?');
@@ -80,7 +80,10 @@ function cellAt(cell: Cell, nowMs: number): unknown {
   return `${before}${humanDuration(Math.max(0, nowMs - Date.parse(since)))}${after}`;
 }
 
-/** Answers a discovery request. Each kind is recorded in only one version, so any version of a group returns all kinds of that group. */
+/**
+ * Answers a discovery request. Each kind is recorded in only one version, so any version of a group returns
+ * all kinds of that group.
+ */
 function discovery({ history: { kinds } }: Replay, path: string): unknown {
   if (path === '/apis') {
     const versions = new Map(

@@ -2,7 +2,8 @@
  * Removes Secret values, binary data and likely credentials from a recording.
  * docs/reference/recording.md states the rules exactly.
  * Invariants
- *   REC-1  a recording keeps only allowlisted fields of a Secret, and no copy of its values in any known encoding, nested or not
+ *   REC-1  a recording keeps only allowlisted fields of a Secret, and no copy of its values in any known
+ *          encoding, nested or not
  */
 import { attempt } from '@kubelab/component-base/errors';
 import { fieldOf } from './delta.ts';
@@ -15,7 +16,10 @@ import { certificatesIn, partsOf } from './redact/secret-parts.ts';
 
 export { LEFT_OUT };
 
-/** Words that are never redacted, because the dashboard needs them to read objects and traces. Words from the API schemas are kept too. */
+/**
+ * Words that are never redacted, because the dashboard needs them to read objects and traces. Words from the
+ * API schemas are kept too.
+ */
 const COMMON_WORDS = [
   'true false null True False Unknown None Ready Normal Warning',
   'create update patch delete watch report binding eviction finalize mark',
@@ -30,17 +34,23 @@ const DEPTH_MAX = 200;
 
 export class Cleaner {
   readonly #search: Search;
-  /** Names and UIDs that are never redacted when they are the whole value of a field. This keeps references between objects intact. */
+  /**
+   * Names and UIDs that are never redacted when they are the whole value of a field. This keeps references
+   * between objects intact.
+   */
   readonly #names: Set<string>;
-  /** Caches cleaned values, so that data shared between versions of an object is still shared after cleaning. */
+  /**
+   * Caches cleaned values, so that data shared between versions of an object is still shared after cleaning.
+   */
   readonly #cleaned = new WeakMap<object, unknown>();
   readonly #texts = new TextCache<string>();
 
   /**
-   * Collects the Secret values to redact. `objects` must include every version of every object, because a value may appear in an object
-   * before its Secret is created.
+   * Collects the Secret values to redact. `objects` must include every version of every object, because a
+   * value may appear in an object before its Secret is created.
    *
-   * A value that occurs in an object name or in `publicWords` is not redacted, because the recording shows names and public words anyway.
+   * A value that occurs in an object name or in `publicWords` is not redacted, because the recording shows
+   * names and public words anyway.
    */
   constructor(objects: readonly object[], publicWords: readonly string[] = []) {
     const known = knownValuesOf(objects.filter(isSecret));
@@ -50,7 +60,10 @@ export class Cleaner {
     this.#search = new Search(known);
   }
 
-  /** Redacts secrets from the keys and values of any JSON value. Returns `value` itself if there is nothing to redact. */
+  /**
+   * Redacts secrets from the keys and values of any JSON value. Returns `value` itself if there is nothing to
+   * redact.
+   */
   clean<T>(value: T, depth = 0): T {
     if (typeof value === 'string') return this.#text(value, depth) as T;
     if (typeof value === 'number')
@@ -67,7 +80,10 @@ export class Cleaner {
     return this.#cleaned.get(value) as T;
   }
 
-  /** Cleans only string values. Use it for kubelab's own data, such as traces, whose keys and numbers do not come from users. */
+  /**
+   * Cleans only string values. Use it for kubelab's own data, such as traces, whose keys and numbers do not
+   * come from users.
+   */
   cleanStrings<T>(value: T): T {
     if (typeof value === 'string') return this.#text(value, 0) as T;
     if (typeof value !== 'object' || value === null) return value;
@@ -78,8 +94,8 @@ export class Cleaner {
   }
 
   /**
-   * Redacts secrets in a log, and keeps every line and its timestamp. The search for secrets ignores the timestamps, so that it also finds
-   * a value that spans several lines.
+   * Redacts secrets in a log, and keeps every line and its timestamp. The search for secrets ignores the
+   * timestamps, so that it also finds a value that spans several lines.
    */
   cleanLog(log: string): string {
     const lines = log.split('\n');
@@ -126,7 +142,8 @@ export class Cleaner {
   #newText(text: string, depth: number): string {
     if (isSecretManifest(text)) return LEFT_OUT;
     if (jsonIn(text) === undefined) return this.#redacted(text, true);
-    // Redact the raw text before parsing it. A Secret's value may itself be JSON, and parsing would split that value into fields.
+    // Redact the raw text before parsing it. A Secret's value may itself be JSON, and parsing would split
+    // that value into fields.
     const searched = this.#redacted(text, false);
     const json = jsonIn(searched);
     if (json === undefined) return LEFT_OUT;
@@ -144,8 +161,8 @@ export class Cleaner {
     if (spans.length === 0) return text;
     let [kept, from] = ['', 0];
     for (const [start, end] of spans) {
-      // Also remove any backslashes before the match. If base64 follows the escape `\n`, the match starts at the `n`, and the leftover
-      // backslash would make the surrounding JSON invalid.
+      // Also remove any backslashes before the match. If base64 follows the escape `\n`, the match starts at
+      // the `n`, and the leftover backslash would make the surrounding JSON invalid.
       let cut = start;
       while (cut > from && bytes[cut - 1] === '\\') cut--;
       kept += bytes.slice(from, cut) + replace(bytes.slice(cut, end));
@@ -166,13 +183,16 @@ function knownValuesOf(secrets: readonly object[]): KnownValues {
     for (const part of partsOf(bytes)) known.add(part);
     for (const certificate of certificatesIn(bytes)) certificates.add(certificate);
   }
-  // Values that also occur in a certificate are public, so do not redact them. For example, a private key file contains the public key,
-  // which is also in the certificate.
+  // Values that also occur in a certificate are public, so do not redact them. For example, a private key
+  // file contains the public key, which is also in the certificate.
   for (const certificate of certificates) known.forgetThoseIn(certificate);
   return known;
 }
 
-/** Accepts both unsigned and signed bytes, because Go and Python print bytes as 0 to 255, and Java as -128 to 127. */
+/**
+ * Accepts both unsigned and signed bytes, because Go and Python print bytes as 0 to 255, and Java as -128
+ * to 127.
+ */
 function isByte(item: unknown): item is number {
   return typeof item === 'number' && item >= -128 && item <= 255;
 }
@@ -189,7 +209,10 @@ function namesIn(object: object): string[] {
   ].filter((name) => typeof name === 'string');
 }
 
-/** Parses a text that holds a JSON object or array, such as `last-applied-configuration`. Returns undefined for any other text. */
+/**
+ * Parses a text that holds a JSON object or array, such as `last-applied-configuration`. Returns undefined
+ * for any other text.
+ */
 function jsonIn(text: string): unknown {
   return /^\s*[[{]/.test(text) ? attempt<unknown>(() => JSON.parse(text)) : undefined;
 }

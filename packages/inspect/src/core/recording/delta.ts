@@ -1,4 +1,7 @@
-/** The difference between two JSON values. A recording stores each version of an object as its difference from the one before. */
+/**
+ * The difference between two JSON values. A recording stores each version of an object as its difference from
+ * the one before.
+ */
 export type Delta =
   /** The new value. */
   | readonly [value: unknown]
@@ -14,8 +17,8 @@ export function isFields(value: unknown): value is Fields {
 }
 
 /**
- * Returns the own property `key` of `value`. Inherited properties are ignored, because users can choose keys such as `constructor` and
- * `__proto__`.
+ * Returns the own property `key` of `value`. Inherited properties are ignored, because users can choose keys
+ * such as `constructor` and `__proto__`.
  */
 export function fieldOf(value: unknown, key: string): unknown {
   return typeof value === 'object' && value !== null && Object.hasOwn(value, key)
@@ -42,7 +45,8 @@ export function deltaOf(before: unknown, after: unknown): Delta | undefined {
 }
 
 /**
- * Applies a delta to `before`. The result shares its unchanged parts with `before`, so that many versions of an object use little memory.
+ * Applies a delta to `before`. The result shares its unchanged parts with `before`, so that many versions of
+ * an object use little memory.
  */
 export function withDelta(before: unknown, delta: Delta | undefined): unknown {
   if (delta === undefined) return before;

@@ -19,7 +19,10 @@ export function differences(before: unknown, after: unknown, path: readonly stri
   return keys.flatMap((key) => differences(fieldOf(before, key), fieldOf(after, key), [...path, key]));
 }
 
-/** Keys a list's items by name, so that conditions, containers and endpoints can be compared even if they were reordered. */
+/**
+ * Keys a list's items by name, so that conditions, containers and endpoints can be compared even if they were
+ * reordered.
+ */
 function byName(list: readonly unknown[]): Fields {
   const names = list.map(
     (item) => fieldOf(item, 'name') ?? fieldOf(item, 'type') ?? fieldOf(fieldOf(item, 'targetRef'), 'name'),
@@ -36,9 +39,9 @@ export function pathText(path: readonly string[]): string {
 const ENTRY_AGE_MS_MAX = 3000;
 
 /**
- * Returns the field manager that made the write, which is normally the one whose `managedFields` timestamp changed. These timestamps have a
- * resolution of one second, so another write within the same second may leave them unchanged. In that case, returns a manager that owns a
- * changed field.
+ * Returns the field manager that made the write, which is normally the one whose `managedFields` timestamp
+ * changed. These timestamps have a resolution of one second, so another write within the same second may
+ * leave them unchanged. In that case, returns a manager that owns a changed field.
  *
  * Returns undefined for deletions, bindings and lab resets.
  */
@@ -61,7 +64,10 @@ export function managerOf(
   return timeMs - Date.parse(newest?.time ?? '') < ENTRY_AGE_MS_MAX ? newest?.manager : undefined;
 }
 
-/** Whether a `managedFields` entry owns the field at this path. The keys of list items are not known here, so any item matches. */
+/**
+ * Whether a `managedFields` entry owns the field at this path. The keys of list items are not known here, so
+ * any item matches.
+ */
 function owns(fields: unknown, [step, ...rest]: Difference['path']): boolean {
   if (!isFields(fields)) return false;
   if (step === undefined || Object.keys(fields).length === 0) return true;

@@ -1,5 +1,6 @@
 /**
- * A recording is stored as one HTML file. The file contains the dashboard's script and styles, and the recorded data as compressed text.
+ * A recording is stored as one HTML file. The file contains the dashboard's script and styles, and the
+ * recorded data as compressed text.
  */
 import { gunzipSync, gzipSync } from 'node:zlib';
 import { decodeRecording, encodeRecording, newestHistory, newestLogs, type Recording } from './index.ts';
@@ -7,18 +8,21 @@ import { decodeRecording, encodeRecording, newestHistory, newestLogs, type Recor
 /** The start of every recording file. */
 export const RECORDING_HEAD = '<!doctype html><!-- kubelab recording -->';
 /**
- * The opening tag of the element that holds the recording. The recording is base64-encoded, so user-supplied text in it cannot close the
- * element.
+ * The opening tag of the element that holds the recording. The recording is base64-encoded, so user-supplied
+ * text in it cannot close the element.
  */
 export const DATA_START = '<script type="application/octet-stream" id="recording">';
 
 /**
- * The maximum size of an unpacked recording. It is limited because a browser has to hold the whole text as one string, in addition to the
- * parsed objects.
+ * The maximum size of an unpacked recording. It is limited because a browser has to hold the whole text as
+ * one string, in addition to the parsed objects.
  */
 export const UNPACKED_CHARACTERS_MAX = 200_000_000;
 
-/** Returns the file's text and the recording in it. The oldest writes and log lines are dropped until the file fits in `bytesMax`. */
+/**
+ * Returns the file's text and the recording in it. The oldest writes and log lines are dropped until the file
+ * fits in `bytesMax`.
+ */
 export function packRecording(
   template: string,
   whole: Recording,
@@ -47,8 +51,9 @@ export function packRecording(
 }
 
 /**
- * Shrinks the recording by trimming either its history or its logs, whichever is larger. One call removes at most half of that part, so
- * that the result keeps a fair share of both. Returns undefined if nothing is left to remove.
+ * Shrinks the recording by trimming either its history or its logs, whichever is larger. One call removes at
+ * most half of that part, so that the result keeps a fair share of both. Returns undefined if nothing is left
+ * to remove.
  */
 function shortened(recording: Recording, share: number, logShare: number): Recording | undefined {
   const { history, logs, traces } = recording;

@@ -57,15 +57,18 @@ export interface Version {
   readonly kind: number;
   /** `namespace/name`, or `name`. */
   readonly key: string;
-  /** The object without its resourceVersion, which equals `revision`. Undefined if the write deleted the object. */
+  /**
+   * The object without its resourceVersion, which equals `revision`. Undefined if the write deleted the
+   * object.
+   */
   readonly object?: RecordedObject | undefined;
   /** The object's row in the table of its kind. */
   readonly cells?: readonly Cell[] | undefined;
 }
 
 /**
- * A table cell. An age is stored as its start time (`since`) with the surrounding text, because the age depends on the point in the
- * recording that is being viewed.
+ * A table cell. An age is stored as its start time (`since`) with the surrounding text, because the age
+ * depends on the point in the recording that is being viewed.
  */
 export type Cell = string | number | boolean | null | readonly [before: string, since: string, after: string];
 

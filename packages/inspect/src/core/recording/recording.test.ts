@@ -25,8 +25,8 @@ const KIND = {
 const MAPS = '/k8s/api/v1/configmaps';
 
 /**
- * Builds a recording from a list of writes. Each write advances the revision, starting at 2, and the time by one second. A write without
- * data is a deletion.
+ * Builds a recording from a list of writes. Each write advances the revision, starting at 2, and the time by
+ * one second. A write without data is a deletion.
  */
 function recordingOf(
   writes: readonly (readonly [name: string, data: unknown])[],
@@ -64,7 +64,10 @@ function dataAt(recording: Recording, revision: number, query = ''): unknown {
   return code === 200 ? Object.fromEntries(items.map(({ metadata, data }) => [metadata.name, data])) : code;
 }
 
-/** Generates random JSON values. Object keys come from a small set, so that two values often have keys in common. */
+/**
+ * Generates random JSON values. Object keys come from a small set, so that two values often have keys in
+ * common.
+ */
 const { value: values } = fc.letrec((tie) => ({
   value: fc.oneof(
     { maxDepth: 3 },

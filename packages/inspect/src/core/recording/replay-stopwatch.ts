@@ -15,8 +15,8 @@ import type { Replay } from './replay.ts';
 const STEP_MS = 100;
 
 /**
- * Returns the last fault up to `timeMs` that affected a single node. Faults of other components are ignored, because the recorded objects
- * do not show their recovery.
+ * Returns the last fault up to `timeMs` that affected a single node. Faults of other components are ignored,
+ * because the recorded objects do not show their recovery.
  */
 export function lastNodeFault({ recording, startMs }: Replay, timeMs: number): RecordedFault | undefined {
   const isNode = (name?: string) =>
@@ -31,7 +31,10 @@ export function lastNodeFault({ recording, startMs }: Replay, timeMs: number): R
   );
 }
 
-/** Replays the stopwatch that times the recovery from a fault. Returns each of its states, with the time at which that state begins. */
+/**
+ * Replays the stopwatch that times the recovery from a fault. Returns each of its states, with the time at
+ * which that state begins.
+ */
 export function stopwatchAfter(replay: Replay, { atMs, operation, members: [member = ''] }: RecordedFault) {
   let state = { revision: 0, cluster: stateAt(replay, 0, member) };
   const clusterAt = (timeMs: number) => {
@@ -41,8 +44,8 @@ export function stopwatchAfter(replay: Replay, { atMs, operation, members: [memb
   };
   let watch = startStopwatch({ member, what: FAULTS[operation] ?? '', isNode: true }, clusterAt(atMs), atMs);
   const states: { fromMs: number; watch: Stopwatch }[] = [{ fromMs: atMs, watch }];
-  // Stop measuring at the next operation on this node, or when the lab is reset. Pods created after that do not count as recovery from this
-  // fault.
+  // Stop measuring at the next operation on this node, or when the lab is reset. Pods created after that do
+  // not count as recovery from this fault.
   const next = replay.recording.faults.find(
     (later) => later.atMs > atMs && (later.operation === 'reset' || later.members.includes(member)),
   );

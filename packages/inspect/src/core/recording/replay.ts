@@ -70,7 +70,10 @@ export class Replay {
       .filter((version): version is Present => version?.object !== undefined);
   }
 
-  /** Returns the object as the API would return it. The result is cached, so that views can detect unchanged objects by identity. */
+  /**
+   * Returns the object as the API would return it. The result is cached, so that views can detect unchanged
+   * objects by identity.
+   */
   objectOf(version: Present): RecordedObject {
     const { object, revision } = version;
     const whole = this.#objects.get(version) ?? {
@@ -114,7 +117,8 @@ export class Replay {
   }
 
   /**
-   * Returns the members' state at `timeMs`, derived from the recorded faults. Their etcd roles are only known at the end of the recording.
+   * Returns the members' state at `timeMs`, derived from the recorded faults. Their etcd roles are only known
+   * at the end of the recording.
    */
   membersAt(timeMs: number): Member[] {
     return this.recording.members.map(({ name, kind, state, isCut }) => {
@@ -122,8 +126,9 @@ export class Replay {
         ({ members, operation }) => members.includes(name) || operation === 'reset',
       );
       const member: Member = { name, kind, state: 'running', isCut: false };
-      // If all of a member's faults happened before the recording started, ignore them and use the member's final state. Such faults may
-      // have been carried over from an earlier lab in a backup or a Compose folder.
+      // If all of a member's faults happened before the recording started, ignore them and use the member's
+      // final state. Such faults may have been carried over from an earlier lab in a backup or a Compose
+      // folder.
       if (own.length > 0 && own.every(({ atMs }) => atMs < this.startMs)) return { ...member, state, isCut };
       for (const { atMs, operation } of own) if (atMs <= timeMs) Object.assign(member, EFFECTS[operation]);
       return member;
@@ -131,7 +136,10 @@ export class Replay {
   }
 }
 
-/** Returns the last version whose `field` is at most `most`. Binary search works because revisions and times never decrease. */
+/**
+ * Returns the last version whose `field` is at most `most`. Binary search works because revisions and times
+ * never decrease.
+ */
 function lastUpTo(
   versions: readonly Version[],
   field: 'revision' | 'timeMs',

@@ -2,7 +2,8 @@
 import { type History, idOf, type RecordedLog } from './format.ts';
 
 /**
- * Drops the oldest writes, so that the fraction `share` of them remains. The state of all objects at each remaining revision is unchanged.
+ * Drops the oldest writes, so that the fraction `share` of them remains. The state of all objects at each
+ * remaining revision is unchanged.
  */
 export function newestHistory(history: History, share: number): History {
   const { versions } = history;

@@ -16,7 +16,10 @@ export interface PodCall extends Call {
 /** Following one request takes time in proportion to the cluster's size. */
 const CALLS_MAX = 300;
 
-/** Failures that no rollout explains. The rules for Services judge the others, because they allow for pods that are starting. */
+/**
+ * Failures that no rollout explains. The rules for Services judge the others, because they allow for pods
+ * that are starting.
+ */
 const LASTING: readonly Cause[] = [
   'dns-name',
   'dns-policy',

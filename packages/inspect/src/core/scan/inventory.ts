@@ -35,7 +35,10 @@ export function needsContent(kind: DiscoveredResource): boolean {
   return isExaminedAlways(kind) || !isBuiltIn(kind) || kind.subresources.includes('status');
 }
 
-/** Returns false for an object that is examined through its owner, has succeeded, or has no rules and shows no sign of a failure. */
+/**
+ * Returns false for an object that is examined through its owner, has succeeded, or has no rules and shows no
+ * sign of a failure.
+ */
 function needsExamining({ subject, object }: Entry, isWarned: boolean): boolean {
   if (isTerminating(object)) return true;
   if (subject.kind === 'ReplicaSet' && controllerOf(object)?.kind === 'Deployment') return false;
@@ -43,7 +46,10 @@ function needsExamining({ subject, object }: Entry, isWarned: boolean): boolean 
   return isExaminedAlways(subject) || (!hasRules(subject) && (isWarned || hasBadStatus(object)));
 }
 
-/** Up to this number of pods, each ready one is examined, because replicas can differ in their logs and sockets. */
+/**
+ * Up to this number of pods, each ready one is examined, because replicas can differ in their logs and
+ * sockets.
+ */
 const FEW_PODS = 50;
 
 /** Groups the replicas of a workload that are in the same state. Only the first of each group is examined. */
@@ -107,7 +113,10 @@ export async function removedPods(pods: readonly Pod[], look: Lookup): Promise<S
   });
 }
 
-/** Returns what a namespace's pods depend on: their nodes, nodes that are down, and DNS if no pod of it is ready. */
+/**
+ * Returns what a namespace's pods depend on: their nodes, nodes that are down, and DNS if no pod of it is
+ * ready.
+ */
 export async function foundationOf(
   pods: readonly Pod[],
   nodes: readonly Node[],

@@ -1,4 +1,7 @@
-/** Finds the problems in a namespace or in the whole cluster, with the same rules that explain a single object. */
+/**
+ * Finds the problems in a namespace or in the whole cluster, with the same rules that explain a single
+ * object.
+ */
 import type { Deployment, Node, Pod, Service } from '@kubelab/api';
 import { discoverResources } from '@kubelab/api/discovery';
 import { controllerOf } from '@kubelab/api/owners';
@@ -210,7 +213,10 @@ function isScalable({ subject }: Pick<Entry, 'subject'>): boolean {
   return [kinds.DEPLOYMENTS, kinds.STATEFUL_SETS].some((kind) => isKind(subject, kind));
 }
 
-/** SCAN-2: one workload may have 0 replicas by mistake, but a namespace in which several have, and none runs, is switched off. */
+/**
+ * SCAN-2: one workload may have 0 replicas by mistake, but a namespace in which several have, and none runs,
+ * is switched off.
+ */
 function switchedOff(entries: readonly Entry[]): Set<string | undefined> {
   const byNamespace = Map.groupBy(entries.filter(isScalable), ({ subject }) => subject.namespace);
   const isOff = (all: readonly Entry[]) =>

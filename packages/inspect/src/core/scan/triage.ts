@@ -80,7 +80,10 @@ function isHistory({ subject, object }: Facts): boolean {
   );
 }
 
-/** A role's mistake only matters if it is bound. For a kind without rules, only a deletion and readiness have a known meaning. */
+/**
+ * A role's mistake only matters if it is bound. For a kind without rules, only a deletion and readiness have
+ * a known meaning.
+ */
 function isUncertain({ subject, object }: Facts): boolean {
   if (object === undefined || isTerminating(object)) return false;
   if (hasRules(subject)) return subject.kind.endsWith('Role');

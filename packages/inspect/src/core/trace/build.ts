@@ -59,7 +59,8 @@ export function buildTrace(
       : writes.at(revisionOf(choice.revision));
   if (root === undefined) return undefined;
 
-  // Causes are older than their effects, so one pass in revision order is enough. A step is placed under its first cause.
+  // Causes are older than their effects, so one pass in revision order is enough. A step is placed under its
+  // first cause.
   const members = new Map<number, Write>([[root.revision, root]]);
   const effects: (readonly [Step, Write])[] = [];
   for (const step of [...writes.all, ...steps.filter(({ revision }) => revision === undefined)]) {
@@ -102,8 +103,8 @@ export function buildTrace(
 
 function spansOfEffects(effects: readonly (readonly [Step, Write])[], writes: Writes): Span[] {
   const spans = new Map<string, Span>();
-  // Add each span only once. Duplicates occur because all writes of one reconcile refer to the same watch event, and because a component
-  // reports its work again after a rejected write.
+  // Add each span only once. Duplicates occur because all writes of one reconcile refer to the same watch
+  // event, and because a component reports its work again after a rejected write.
   const add = (span: Span) => spans.has(span.id) || spans.set(span.id, span);
   const refusalCounts = new Map<string, number>();
   for (const [step, cause] of effects) {
@@ -198,8 +199,8 @@ function unknownSpan(step: Write, atMs: number, reset: Reset | undefined): Span 
 }
 
 /**
- * Sorts spans by start time. Clocks can differ between machines and only have millisecond resolution, so each span is adjusted to start no
- * earlier than its parent.
+ * Sorts spans by start time. Clocks can differ between machines and only have millisecond resolution, so each
+ * span is adjusted to start no earlier than its parent.
  */
 function inOrderOfTime(spans: readonly Span[]): Span[] {
   const starts = new Map<string | undefined, number>();
@@ -252,8 +253,8 @@ function notesOf(root: Write, members: readonly Write[], writes: Writes, isCompl
 }
 
 /**
- * Returns a note for the user if the object was probably deleted by a lab reset. A reset records no trace steps, so without the note the
- * object would appear to still exist.
+ * Returns a note for the user if the object was probably deleted by a lab reset. A reset records no trace
+ * steps, so without the note the object would appear to still exist.
  */
 function deletionNotes(
   root: Write,

@@ -8,8 +8,8 @@ export interface Step extends TraceStep {
 }
 
 /**
- * The response to the dashboard's `GET /traces`: the steps recorded by all API servers. With `?since=<cursor>`, only newer steps are
- * returned.
+ * The response to the dashboard's `GET /traces`: the steps recorded by all API servers. With
+ * `?since=<cursor>`, only newer steps are returned.
  */
 export interface TraceData {
   readonly steps: readonly Step[];
@@ -20,7 +20,8 @@ export interface TraceData {
 }
 
 /**
- * A reset of the lab. It writes directly to etcd, so only the range of its revisions is known: `after` is exclusive, `last` is inclusive.
+ * A reset of the lab. It writes directly to etcd, so only the range of its revisions is known: `after` is
+ * exclusive, `last` is inclusive.
  */
 export interface Reset {
   readonly atMs: number;

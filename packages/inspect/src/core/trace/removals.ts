@@ -1,9 +1,9 @@
 import type { Step } from './data.ts';
 
 /**
- * Merges the two writes of a pod deletion request into one step. The request first sets the deletionTimestamp and then deletes the pod, and
- * controllers may react to either write. The merged step has the first revision, so that it is older than all reactions. `revisionOf` maps
- * the second revision to the first.
+ * Merges the two writes of a pod deletion request into one step. The request first sets the deletionTimestamp
+ * and then deletes the pod, and controllers may react to either write. The merged step has the first
+ * revision, so that it is older than all reactions. `revisionOf` maps the second revision to the first.
  */
 export function joinRemovals(steps: readonly Step[]) {
   const byRevision = new Map(steps.map((step) => [step.revision, step]));

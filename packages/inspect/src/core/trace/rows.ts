@@ -11,7 +11,10 @@ export interface Row {
   readonly remark: string;
 }
 
-/** The maximum indentation depth. A rollout is a long chain of causes, so deeper rows continue at the left margin. */
+/**
+ * The maximum indentation depth. A rollout is a long chain of causes, so deeper rows continue at the left
+ * margin.
+ */
 const DEPTH_MAX = 10;
 const PHASES = ['admission', 'commit', 'watch'];
 const INFERENCES = {
@@ -21,8 +24,8 @@ const INFERENCES = {
 } as const;
 
 /**
- * Converts a trace to rows. The admission, commit and watch phases are shown for every write if `hasPhases` is set, and otherwise only for
- * the root.
+ * Converts a trace to rows. The admission, commit and watch phases are shown for every write if `hasPhases`
+ * is set, and otherwise only for the root.
  */
 export function rowsOf({ spans }: Trace, hasPhases: boolean): Row[] {
   const [root] = spans;
@@ -53,8 +56,8 @@ export function rowsOf({ spans }: Trace, hasPhases: boolean): Row[] {
 }
 
 /**
- * Sorts admission and commit spans before other spans. A watch event is therefore shown after the commit, even if it arrived before etcd's
- * response.
+ * Sorts admission and commit spans before other spans. A watch event is therefore shown after the commit,
+ * even if it arrived before etcd's response.
  */
 function rankOf({ type }: Span): number {
   return type === 'admission' || type === 'commit' ? 0 : 1;
@@ -87,7 +90,10 @@ function effectCount({ spans }: Trace): number {
   return spans.filter(({ type, step }) => type === 'write' && step?.revision !== undefined).length - 1;
 }
 
-/** If the write had no effects, adds a hint about the previous change, which is often the one that the user is looking for. */
+/**
+ * If the write had no effects, adds a hint about the previous change, which is often the one that the user is
+ * looking for.
+ */
 export function notesWithHint(trace: Trace): readonly string[] {
   const { notes, previous } = trace;
   if (previous === undefined || effectCount(trace) > 0) return notes;
@@ -106,14 +112,16 @@ export function summaryOf(trace: Trace): string {
 }
 
 /**
- * Collapses whitespace and replaces control characters. Names and errors are user-supplied, so they must not be able to move the terminal's
- * cursor or start a new line.
+ * Collapses whitespace and replaces control characters. Names and errors are user-supplied, so they must not
+ * be able to move the terminal's cursor or start a new line.
  */
 export function oneLine(text: string): string {
   return plainText(text.replace(/\s+/g, ' '));
 }
 
-/** Formats the trace as a tree for a terminal. `isWide` adds the phases of every write and the source files. */
+/**
+ * Formats the trace as a tree for a terminal. `isWide` adds the phases of every write and the source files.
+ */
 export function renderTrace(trace: Trace, isWide: boolean): string {
   const { startMs } = extentOf(trace);
   const lines = rowsOf(trace, isWide).map(({ span, branches, remark }) => {

@@ -16,7 +16,10 @@ function subjectOf(object: string) {
   return { group: '', resource: `${kind}s`, kind, namespace: 'default', name };
 }
 
-/** Returns a trace step for a write by kubectl. `more` overrides its fields. The object's name is also used as its uid. */
+/**
+ * Returns a trace step for a write by kubectl. `more` overrides its fields. The object's name is also used as
+ * its uid.
+ */
 function write(revision: number, verb: string, object: string, more: Partial<Step> = {}): Step {
   const times = { atMs: 1000 + revision * 10, admitMs: 1, storeMs: 2, raft: [revision + 5, 2] as const };
   return {

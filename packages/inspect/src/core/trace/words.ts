@@ -12,8 +12,8 @@ const NODE_USER = 'system:node:';
 const CONTROLLER_USER = /^system:(kube-controller-manager$|serviceaccount:kube-system:)/;
 
 /**
- * Returns the kubelab component that made a request. Any client can send a trace header, so a component is only returned if the request was
- * authenticated as that component.
+ * Returns the kubelab component that made a request. Any client can send a trace header, so a component is
+ * only returned if the request was authenticated as that component.
  */
 function componentOf({
   user,
@@ -73,7 +73,10 @@ function actionOf({ verb, subresource, change }: Step): string {
   return subresource === 'eviction' ? 'evicts' : 'updates';
 }
 
-/** Returns the source file that implements a step. For a third-party client, this is the API server's file that handles the request. */
+/**
+ * Returns the source file that implements a step. For a third-party client, this is the API server's file
+ * that handles the request.
+ */
 function fileOf(step: Step): string {
   const { verb, subresource, change, note } = step;
   const component = componentOf(step);
@@ -90,7 +93,10 @@ function fileOf(step: Step): string {
   ];
 }
 
-/** For each kind of work, the phrase that is shown before the work's `detail`, and the key of its source file in `STEP_FILES`. */
+/**
+ * For each kind of work, the phrase that is shown before the work's `detail`, and the key of its source file
+ * in `STEP_FILES`.
+ */
 const WORK = new Map<string, readonly [string, keyof typeof STEP_FILES]>([
   ['choice', ['chooses', 'choice']],
   ['sandbox', ['creates the sandbox', 'sandbox']],

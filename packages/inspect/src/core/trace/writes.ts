@@ -1,8 +1,9 @@
 /**
- * Orders the steps of all API servers: which write is the last change of an object, and which writes have caused a step.
+ * Orders the steps of all API servers: which write is the last change of an object, and which writes have
+ * caused a step.
  * Invariants
- *   TRACE-5  a step's cause is the one that it reports, or is inferred from its object or from the revision last sent to its writer;
- *            it is never inferred from timestamps
+ *   TRACE-5  a step's cause is the one that it reports, or is inferred from its object or from the revision
+ *            last sent to its writer; it is never inferred from timestamps
  *   TRACE-6  a cause is older than the write that names it, so no header can create a cycle
  */
 import type { NewMeta } from '@kubelab/api';
@@ -23,14 +24,18 @@ export interface Write extends Step {
 }
 
 /**
- * How the cause of a write was inferred when the client did not report one. With `object`, the cause is the previous change to the same
- * object. With `owner`, it is the last change to the object's owner. With `watch`, it is the last custom resource event sent to the client.
+ * How the cause of a write was inferred when the client did not report one. With `object`, the cause is the
+ * previous change to the same object. With `owner`, it is the last change to the object's owner. With
+ * `watch`, it is the last custom resource event sent to the client.
  */
 export type Inference = 'object' | 'owner' | 'watch';
 
 type Sent = Step & { readonly sent: number };
 
-/** The placeholder verb for a write that was not recorded. Only its revision is known, from a later write or from the current object. */
+/**
+ * The placeholder verb for a write that was not recorded. Only its revision is known, from a later write or
+ * from the current object.
+ */
 export const UNKNOWN = 'unknown';
 
 export class Writes {
@@ -41,8 +46,8 @@ export class Writes {
   readonly #changes = new Set<Write>();
   readonly #inferred = new Map<Step, { readonly revision: number; readonly by: Inference }>();
   /**
-   * The watch events sent to each user, oldest first. They are keyed by user, because the JavaScript client uses different user agents for
-   * watches and writes.
+   * The watch events sent to each user, oldest first. They are keyed by user, because the JavaScript client
+   * uses different user agents for watches and writes.
    */
   readonly #sent: ReadonlyMap<string, readonly Sent[]>;
   readonly #resets: readonly Reset[];
@@ -80,8 +85,8 @@ export class Writes {
   }
 
   /**
-   * Returns the revisions that caused a step, newest first. A controller can also be triggered by its own writes; those revisions are moved
-   * to the end of the list.
+   * Returns the revisions that caused a step, newest first. A controller can also be triggered by its own
+   * writes; those revisions are moved to the end of the list.
    */
   causesOf(step: Step): number[] {
     if (step.change === 'progress') return [];
@@ -97,8 +102,8 @@ export class Writes {
   }
 
   /**
-   * Returns the time at which the step's component received a revision. For clients that do not report this, returns the time at which the
-   * server sent the revision.
+   * Returns the time at which the step's component received a revision. For clients that do not report this,
+   * returns the time at which the server sent the revision.
    */
   seenMs(step: Step, revision: number): number | undefined {
     if (step.note !== undefined) return step.note.causes.find((cause) => cause.revision === revision)?.seenMs;
@@ -110,8 +115,8 @@ export class Writes {
   }
 
   /**
-   * Returns the object's latest write up to `untilRevision`. Status updates are ignored, and so are writes that were caused by an earlier
-   * write to the same object.
+   * Returns the object's latest write up to `untilRevision`. Status updates are ignored, and so are writes
+   * that were caused by an earlier write to the same object.
    */
   lastChange({ group, resource, namespace, name }: TraceSubject, untilRevision: number): Write | undefined {
     return this.all.findLast(
@@ -144,10 +149,13 @@ export class Writes {
     this.#byRevision.set(revision, { ...object, verb: UNKNOWN, revision, user: '', server: '', atMs: 0 });
   }
 
-  /** TRACE-5: infers the cause of a write only if the write has no trace header. Inferred links are marked in the output. */
+  /**
+   * TRACE-5: infers the cause of a write only if the write has no trace header. Inferred links are marked in
+   * the output.
+   */
   #infer(): void {
-    // A client counts as an object's controller if it reacts to the object or creates one of the object's dependents. Merely updating a
-    // dependent does not count.
+    // A client counts as an object's controller if it reacts to the object or creates one of the object's
+    // dependents. Merely updating a dependent does not count.
     const controllers = new Set<string>();
     const watchers = new Set(
       [...this.#sent.values()].flat().map((step) => `${writerOf(step)} ${this.at(step.sent)?.uid}`),
@@ -156,8 +164,8 @@ export class Writes {
     for (const write of this.all) {
       const pair = `${writerOf(write)} ${write.uid}`;
       if (write.verb === 'create') creators.set(write.uid, writerOf(write));
-      // Also count a client as a controller if it changes the metadata of an object that it watches but did not create. Operators such as
-      // kopf may write only annotations.
+      // Also count a client as a controller if it changes the metadata of an object that it watches but did
+      // not create. Operators such as kopf may write only annotations.
       if (write.change === 'metadata' && watchers.has(pair) && creators.get(write.uid) !== writerOf(write))
         controllers.add(pair);
       if (write.verb === 'create' && write.owner !== undefined)
@@ -168,8 +176,9 @@ export class Writes {
     const lastChanges = new Map<string | undefined, Write>();
     const reacts = (write: Write) => {
       if (write.change !== 'metadata' || write.note !== undefined) return isReaction(write);
-      // Apply extra checks before treating a metadata change as a controller's reaction, because users also edit labels and annotations. A
-      // user who once removed a finalizer would otherwise be mistaken for a controller.
+      // Apply extra checks before treating a metadata change as a controller's reaction, because users also
+      // edit labels and annotations. A user who once removed a finalizer would otherwise be mistaken for a
+      // controller.
       const last = lastChanges.get(write.uid);
       return (
         controls(write, write) &&
@@ -186,8 +195,9 @@ export class Writes {
       const sent = this.at(
         this.#sent.get(write.user)?.findLast((step) => step.sent < write.revision)?.sent ?? 0,
       );
-      // Only treat the watch event as the cause if the write is to a different resource than the event. A write to the same resource may
-      // come from a test, which often runs in the same process as the operator and edits the objects that the operator watches.
+      // Only treat the watch event as the cause if the write is to a different resource than the event. A
+      // write to the same resource may come from a test, which often runs in the same process as the operator
+      // and edits the objects that the operator watches.
       return [
         sent !== undefined && sent.resource !== write.resource && controls(write, sent) ? sent : undefined,
         'watch',
@@ -213,7 +223,8 @@ function writerOf({ user, agent }: Step): string {
 }
 
 /**
- * Reports whether the write looks like a controller's reaction to an object, such as a status update, a binding or a change to finalizers.
+ * Reports whether the write looks like a controller's reaction to an object, such as a status update, a
+ * binding or a change to finalizers.
  */
 function isReaction(step: Step): boolean {
   return step.change === 'status' || step.change === 'progress' || keepsGeneration(step);
@@ -233,8 +244,8 @@ function isEnd({ verb, change }: Step): boolean {
 }
 
 /**
- * Reports whether a write whose verb is unknown may have changed more than the object's status. A write that leaves the generation
- * unchanged is assumed to be a status update.
+ * Reports whether a write whose verb is unknown may have changed more than the object's status. A write that
+ * leaves the generation unchanged is assumed to be a status update.
  */
 function mayBeChange({ generation }: Write, known: Write | undefined): boolean {
   if (known === undefined) return true;

@@ -13,7 +13,10 @@ import { type Lookup, subjectOf } from './rules.ts';
 type Container = Pod['spec']['containers'][number];
 
 interface Address {
-  /** Where the address is set, such as `variable DB_URL`. The value is never shown, because it can hold a password. */
+  /**
+   * Where the address is set, such as `variable DB_URL`. The value is never shown, because it can hold a
+   * password.
+   */
   readonly source: string;
   readonly host: string;
   readonly port: number | undefined;
@@ -80,7 +83,9 @@ export interface Call {
   readonly service: Subject | undefined;
   readonly url: string;
   readonly source: string;
-  /** True if the program may never connect there, as with its own public address, or if the port is not known. */
+  /**
+   * True if the program may never connect there, as with its own public address, or if the port is not known.
+   */
   readonly isGuess: boolean;
   /** True if the address only comes with a whole ConfigMap, and the pod works. */
   readonly mayBeUnused: boolean;
@@ -134,7 +139,8 @@ export async function checkAddresses(
     const [, name, namespace = pod.metadata.namespace, suffix] =
       /^([^.]+)(?:\.([^.]+)(\.svc(?:\..+)?)?)?$/.exec(host) ?? [];
     const services = name === undefined ? [] : await look.in(namespace).list<Service>(SERVICES);
-    // `a.b` is a name on the internet, or that of pod `a` of Service `b`, unless `b` is a namespace with Services.
+    // `a.b` is a name on the internet, or that of pod `a` of Service `b`, unless `b` is a namespace with
+    // Services.
     if (
       name === undefined ||
       local.includes(host) ||

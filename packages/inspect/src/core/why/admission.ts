@@ -66,7 +66,10 @@ export function admissionStep(
   return advise`Meet the requirement of policy ${policy}, which ${show} shows.`;
 }
 
-/** Explains why the API server rejects a controller's requests. `what` names the objects that cannot be created, such as `pods`. */
+/**
+ * Explains why the API server rejects a controller's requests. `what` names the objects that cannot be
+ * created, such as `pods`.
+ */
 export function whyRejected(
   facts: Facts & Partial<Rejected>,
   what: string,

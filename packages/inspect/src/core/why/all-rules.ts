@@ -19,7 +19,10 @@ import type { Rules } from './rules.ts';
 import { serviceRules } from './service.ts';
 import { claimRules, volumeRules } from './storage.ts';
 
-/** Keyed by `group/kind`, so that the rules for a built-in kind are not applied to a custom resource of the same name. */
+/**
+ * Keyed by `group/kind`, so that the rules for a built-in kind are not applied to a custom resource of the
+ * same name.
+ */
 const RULES = new Map<string, Rules>([
   ['/Namespace', namespaceRules],
   ['/Node', nodeRules],

@@ -23,7 +23,10 @@ import { type Backends, gatherBackends } from './service.ts';
 
 const HTTPS = 443;
 
-/** Offers to delete the object if its Service is missing, because it may be left over from an uninstalled server. */
+/**
+ * Offers to delete the object if its Service is missing, because it may be left over from an uninstalled
+ * server.
+ */
 function orDelete(facts: Facts, found: Explanation): Explanation {
   if (found.cause !== 'service') return found;
   const remove = change('delete-extension', kubectl(facts, 'delete', address(facts)));
@@ -71,7 +74,10 @@ export const webhookRules: Rules<ValidatingWebhookConfiguration, Backends> = {
   },
 };
 
-/** The suggested next step for a CRD whose conversion webhook fails. A webhook that has a Service should be repaired. */
+/**
+ * The suggested next step for a CRD whose conversion webhook fails. A webhook that has a Service should be
+ * repaired.
+ */
 export function conversionStep(name: string, hasService: boolean): Steps {
   if (hasService)
     return advise`Repair the server behind the webhook's Service. Check its pods, its log, and that \`caBundle\` matches its certificate.`;

@@ -1,4 +1,7 @@
-/** Every value of `cause`. Scripts read these names, so they must not change. The reference is generated from this table. */
+/**
+ * Every value of `cause`. Scripts read these names, so they must not change. The reference is generated from
+ * this table.
+ */
 
 /** How a scan treats each severity, in the words of the reference. */
 export const SEVERITIES = {

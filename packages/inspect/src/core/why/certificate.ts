@@ -1,4 +1,7 @@
-/** Reads the validity period and host names of a certificate. `node:crypto` cannot be used, because the dashboard also runs this code. */
+/**
+ * Reads the validity period and host names of a certificate. `node:crypto` cannot be used, because the
+ * dashboard also runs this code.
+ */
 
 export interface CertificateFacts {
   readonly notBeforeMs: number;
@@ -19,7 +22,10 @@ const DNS_NAME_TAG = 0x82;
 /** The object identifier 2.5.29.17. */
 const ALTERNATIVE_NAMES = '\x55\x1d\x11';
 
-/** Reads the first certificate in a Secret's base64-encoded `tls.crt`. Returns undefined if there is none, as in a recording. */
+/**
+ * Reads the first certificate in a Secret's base64-encoded `tls.crt`. Returns undefined if there is none, as
+ * in a recording.
+ */
 export function readCertificate(encoded: string): CertificateFacts | undefined {
   try {
     const [, body = ''] = /-----BEGIN CERTIFICATE-----([^-]+)/.exec(atob(encoded)) ?? [];

@@ -3,7 +3,10 @@
  * the other explanations; otherwise it names the candidates.
  */
 
-/** WHY-2: a change that deletes something, lowers availability, turns a protection off or grants more than was asked has a warning. */
+/**
+ * WHY-2: a change that deletes something, lowers availability, turns a protection off or grants more than was
+ * asked has a warning.
+ */
 const WARNINGS = {
   'allow-connection': 'This applies to all pods that have these labels.',
   'allow-route-namespace': 'Every route in that namespace can then use the listener.',
@@ -70,7 +73,10 @@ export interface Change {
   /** A shell command. */
   readonly command: string;
   readonly warning?: string | undefined;
-  /** What the command creates or sets, if that is too long to read in the command. It is shown below the advice. */
+  /**
+   * What the command creates or sets, if that is too long to read in the command. It is shown below the
+   * advice.
+   */
   readonly yaml?: string | undefined;
 }
 

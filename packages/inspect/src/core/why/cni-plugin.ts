@@ -1,4 +1,7 @@
-/** Points out that the user's CNI plugin may drop packets for reasons that `why` cannot see, such as policies in its own API. */
+/**
+ * Points out that the user's CNI plugin may drop packets for reasons that `why` cannot see, such as policies
+ * in its own API.
+ */
 import type { Node } from '@kubelab/api';
 import { cniPluginsOf, otherEnforcerOf } from '@kubelab/api/cni';
 import { because, type Clear, type Explanation, type Finding } from './facts.ts';
@@ -6,7 +9,9 @@ import { because, type Clear, type Explanation, type Finding } from './facts.ts'
 /** The kubelet's messages for an HTTP, TCP or gRPC probe that got no response. */
 const NO_RESPONSE = /context deadline exceeded|i\/o timeout|EHOSTUNREACH|ENETUNREACH|no route to host/;
 
-/** Returns a sentence about the program that enforces policies on the node, or undefined if that is kubelab. */
+/**
+ * Returns a sentence about the program that enforces policies on the node, or undefined if that is kubelab.
+ */
 export function enforcerNote(node: Node | undefined): string | undefined {
   const name = otherEnforcerOf(node);
   return (

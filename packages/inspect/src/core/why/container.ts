@@ -29,7 +29,10 @@ import type { Lookup } from './rules.ts';
 /** Exit codes after SIGKILL and SIGTERM. */
 const KILLED = new Set([137, 143]);
 
-/** Tries one explanation after another, in the order in which a container gets stuck on its way to being ready. */
+/**
+ * Tries one explanation after another, in the order in which a container gets stuck on its way to being
+ * ready.
+ */
 export function whyContainer(facts: Facts<Pod>, status: ContainerStatus): Explanation {
   const found =
     whyNoImage(facts, status) ??
@@ -58,7 +61,8 @@ function whyNoImage(facts: Facts<Pod>, status: ContainerStatus): Explanation | u
   const error = `${message} ${event?.message}`;
   const state = said(`state ${reason}`, message);
 
-  // The state shows the last error until a retry has finished. A download that stalls also receives some bytes.
+  // The state shows the last error until a retry has finished. A download that stalls also receives some
+  // bytes.
   const pulls = own.events[0]?.reason === 'Pulling' ? imagePullsOf(facts.node) : [];
   const retry = describePull(pulls, spec.image);
   const isArriving = pulls.some(({ image, bytes = 0 }) => image === spec.image && bytes > 0);
@@ -74,7 +78,9 @@ function whyNoImage(facts: Facts<Pod>, status: ContainerStatus): Explanation | u
   );
 }
 
-/** A long download is not a fault, so the advice to wait does not expire. The kubelet fails one that stalls. */
+/**
+ * A long download is not a fault, so the advice to wait does not expire. The kubelet fails one that stalls.
+ */
 function waitingForImage(facts: Facts<Pod>, progress: string, evidence?: string): Explanation {
   const answer = `Pod ${facts.subject.name} is waiting for an image on node ${facts.node?.metadata.name}: ${progress}.`;
   const next =
@@ -252,8 +258,9 @@ export function whyEnded(
     return because(failure === undefined ? 'starting' : 'start', `${who} never started.`, [failure], next);
   }
   const kill = probeKill(own);
-  // Blame the exit on the failed probe if the `Killing` event is from this run of the container. If the exit code shows that the container
-  // was killed, accept an older event too, because repeated events are eventually dropped.
+  // Blame the exit on the failed probe if the `Killing` event is from this run of the container. If the exit
+  // code shows that the container was killed, accept an older event too, because repeated events are
+  // eventually dropped.
   const isLater = Date.parse(kill?.firstTimestamp ?? '') > Date.parse(end.finishedAt ?? '');
   if (kill && !isLater && (KILLED.has(end.exitCode) || (kill.lastTimestamp ?? '') >= (end.startedAt ?? ''))) {
     const probe = /liveness probe/i.test(kill.message ?? '') ? 'liveness' : 'startup';
@@ -291,7 +298,10 @@ function probeKill(own: Facts<Pod>) {
   return findEvent(own, ['Killing']) && findEvent(own, ['Unhealthy'], /^(Liveness|Startup) probe failed/);
 }
 
-/** Explains problems that block the whole pod before any container is created. They are only reported in events. */
+/**
+ * Explains problems that block the whole pod before any container is created. They are only reported in
+ * events.
+ */
 function whyNotCreated(facts: Facts<Pod>, { state }: ContainerStatus): Explanation | undefined {
   // After a restart of its node, a container stays terminated until the pod has its volumes and a sandbox.
   const lacksSandbox =
@@ -368,7 +378,10 @@ function missingObject(
   };
 }
 
-/** Collects the facts about one container of the pod. In the result, `own` contains only the events about that container. */
+/**
+ * Collects the facts about one container of the pod. In the result, `own` contains only the events about that
+ * container.
+ */
 function containerOf(facts: Facts<Pod>, name: string) {
   const isNamed = (container: { readonly name: string }) => container.name === name;
   const init = facts.object?.spec.initContainers?.find(isNamed);

@@ -32,7 +32,10 @@ const CLAIM_PROTECTION = 'kubernetes.io/pvc-protection';
 const VOLUME_PROTECTION = 'kubernetes.io/pv-protection';
 const FOREGROUND = 'foregroundDeletion';
 
-/** Maps each finalizer of a built-in Kubernetes controller to the condition that it waits for and the advice for the user. */
+/**
+ * Maps each finalizer of a built-in Kubernetes controller to the condition that it waits for and the advice
+ * for the user.
+ */
 const FINALIZERS = new Map<string, readonly [until: string, next: Advice]>([
   [CLAIM_PROTECTION, ['no pod uses it', CHECK_CONTROLLER]],
   [VOLUME_PROTECTION, ['no claim is bound to it', CHECK_CONTROLLER]],
@@ -49,7 +52,10 @@ const FINALIZERS = new Map<string, readonly [until: string, next: Advice]>([
   ],
 ]);
 
-/** Finalizers that guard something that is still in use, or that release storage. Removing one by hand is never suggested. */
+/**
+ * Finalizers that guard something that is still in use, or that release storage. Removing one by hand is
+ * never suggested.
+ */
 const PROTECTIVE = /protect|^external-attacher\/|^([^/]+\.)?(kubernetes|k8s)\.io\//;
 
 interface Related {
@@ -77,7 +83,10 @@ export const deletionRules: Rules<AnyObject, Related> = {
   },
 };
 
-/** WHY-2: describes what happens to a volume's data when its claim is deleted. Assumes data loss if the volume could not be read. */
+/**
+ * WHY-2: describes what happens to a volume's data when its claim is deleted. Assumes data loss if the volume
+ * could not be read.
+ */
 function dataWarning(name: string | undefined, volume: PersistentVolume | undefined): Steps | string {
   const policy = volume?.spec?.persistentVolumeReclaimPolicy;
   if (policy === 'Retain') return `The data of volume ${name} is kept, because its reclaim policy is Retain.`;
@@ -142,7 +151,8 @@ function whyHeld(facts: Known<AnyObject, Related>, awaited?: Explanation): Expla
           `Remove the volume from the workload, or scale the workload to 0, which stops the application.`;
     return because('finalizer', until('no pod uses it'), [...held, used], next);
   }
-  // Prefer a finalizer that no built-in controller removes, because it is more likely to be blocking the deletion.
+  // Prefer a finalizer that no built-in controller removes, because it is more likely to be blocking the
+  // deletion.
   const finalizer = finalizers.find((name) => !FINALIZERS.has(name)) ?? finalizers[0];
   if (finalizer === undefined)
     return because('ending', `${title(facts)} is being deleted.`, [since], CHECK_CONTROLLER);
@@ -166,8 +176,8 @@ function whyHeld(facts: Known<AnyObject, Related>, awaited?: Explanation): Expla
 }
 
 /**
- * Explains a deletion that is blocked until another object, `facts.awaited`, has been deleted. `problem` explains what is wrong with that
- * other object, if anything.
+ * Explains a deletion that is blocked until another object, `facts.awaited`, has been deleted. `problem`
+ * explains what is wrong with that other object, if anything.
  */
 export function whyAwaited(
   facts: Facts,

@@ -4,8 +4,8 @@ import { CLAIMS, INGRESSES, type Kind, PODS, SERVICES, WORKLOADS } from './kinds
 import { type Lookup, subjectOf } from './rules.ts';
 
 /**
- * The built-in kinds that operators create and that can have problems. Workloads come first, because a problem with a workload explains
- * problems with the other kinds.
+ * The built-in kinds that operators create and that can have problems. Workloads come first, because a
+ * problem with a workload explains problems with the other kinds.
  */
 const USUAL = [...WORKLOADS, PODS, CLAIMS, SERVICES, INGRESSES];
 
@@ -14,9 +14,10 @@ export function isBuiltIn({ group }: Kind): boolean {
 }
 
 /**
- * Finds an object's dependents by listing each kind, because the API has no index of owners. If `breadth` is `likely`, only the kinds in
- * `USUAL` are listed for a built-in owner. For an owner that is a custom resource, `likely` also covers custom resources,
- * HorizontalPodAutoscalers, PodDisruptionBudgets and PersistentVolumes.
+ * Finds an object's dependents by listing each kind, because the API has no index of owners. If `breadth` is
+ * `likely`, only the kinds in `USUAL` are listed for a built-in owner. For an owner that is a custom
+ * resource, `likely` also covers custom resources, HorizontalPodAutoscalers, PodDisruptionBudgets and
+ * PersistentVolumes.
  */
 export async function dependentsOf(
   owner: AnyObject,

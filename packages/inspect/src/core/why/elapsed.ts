@@ -1,4 +1,6 @@
-/** Determines how long an object has been in its current state, and whether it is still reasonable to wait. */
+/**
+ * Determines how long an object has been in its current state, and whether it is still reasonable to wait.
+ */
 import { humanDuration } from '@kubelab/api/age';
 import { address, type Explanation, type Facts, kubectl, title } from './facts.ts';
 import { conditionsIn } from './other.ts';
@@ -6,7 +8,10 @@ import { conditionsIn } from './other.ts';
 /** In a healthy cluster, most state changes finish within this time. */
 export const PATIENCE_MS = 2 * 60_000;
 
-/** If the object has not changed for `PATIENCE_MS`, the explanation stops advising the user to wait and suggests a next step. */
+/**
+ * If the object has not changed for `PATIENCE_MS`, the explanation stops advising the user to wait and
+ * suggests a next step.
+ */
 export function withElapsedTime(facts: Facts, found: Explanation): Explanation {
   if (found.whenOverdue === undefined) return found;
   const { creationTimestamp, deletionTimestamp, managedFields = [] } = facts.object?.metadata ?? {};

@@ -5,7 +5,8 @@ import type { Cause } from './causes.ts';
 import { because, eventText, type Explanation, type Facts, findEvent, said } from './facts.ts';
 
 /**
- * These patterns are tried in order against the `reason: message` text of the pod's status, its DisruptionTarget condition, and its events.
+ * These patterns are tried in order against the `reason: message` text of the pod's status, its
+ * DisruptionTarget condition, and its events.
  */
 const ENDINGS: readonly (readonly [sign: RegExp, cause: Cause, what: string, next: string])[] = [
   [

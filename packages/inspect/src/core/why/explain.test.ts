@@ -28,7 +28,10 @@ import { NODES, PODS } from './kinds.ts';
 
 const explain = (facts: Facts) => diagnose(facts).explanation;
 
-/** These tests use pods and events from a real kubelet. Cases that need containers or controllers are in tests/why/why.long.test.ts. */
+/**
+ * These tests use pods and events from a real kubelet. Cases that need containers or controllers are in
+ * tests/why/why.long.test.ts.
+ */
 suite('explaining why a pod is not running', () => {
   let node: TestKubelet;
   const runtime = new HollowRuntime({ clock: realClock, podCidr: () => '10.244.1.0/24' });
@@ -63,7 +66,10 @@ suite('explaining why a pod is not running', () => {
       assert.match(textOf(factsOf(name)), wanted);
       return must(factsOf(name).object);
     });
-  /** Deletes and recreates a pod, because most pod fields cannot be edited. Then waits until `why` reports no problem with the pod. */
+  /**
+   * Deletes and recreates a pod, because most pod fields cannot be edited. Then waits until `why` reports no
+   * problem with the pod.
+   */
   const recreate = async (...words: Parameters<typeof testPod>) => {
     await node.client.delete(Pod, named(words[0]), { gracePeriodSeconds: 0 });
     return run(...words);
@@ -188,7 +194,8 @@ suite('explaining why a pod is not running', () => {
       await eventually('its event', () => factsOf(name).events.some(({ reason }) => reason === 'Evicted'));
       assert.match(textOf({ ...factsOf(name), object: undefined, isGone: true }), wanted);
     }
-    // Check that the advice works: once the pod has a resource request or a priority, a pod with lower usage is evicted in its place.
+    // Check that the advice works: once the pod has a resource request or a priority, a pod with lower usage
+    // is evicted in its place.
     const requesting = (name: string) => testPod('big', {}, { resources: { requests: { [name]: '1Ki' } } });
     const steps = [
       ['memory.available', requesting('memory')],

@@ -31,18 +31,25 @@ export interface Diagnosis {
   readonly details: readonly string[];
   /** The reads that failed. */
   readonly unread: readonly string[];
-  /** Always set if the outcome is `problem`, and also for a completed pod and for a Service that may be unused on purpose. */
+  /**
+   * Always set if the outcome is `problem`, and also for a completed pod and for a Service that may be unused
+   * on purpose.
+   */
   readonly explanation: Explanation | undefined;
 }
 
-/** WHY-1: the outcome is `healthy` only if the kind has rules, every read succeeded, and no related object's health is unknown. */
+/**
+ * WHY-1: the outcome is `healthy` only if the kind has rules, every read succeeded, and no related object's
+ * health is unknown.
+ */
 export function diagnose(facts: Facts): Diagnosis {
   const found = find(facts);
   const unread = (facts.unread ?? []).map(safe);
   if ('cause' in found) {
     const { cause, answer, weight } = found;
     const explanation = sanitized(found);
-    // The scan only notes a Service that may be unused on purpose, such as one for metrics that are turned off.
+    // The scan only notes a Service that may be unused on purpose, such as one for metrics that are turned
+    // off.
     const mayBeIntended = weight === 'note' && facts.subject.kind === 'Service';
     if (isProblem(explanation) || unread.length === 0)
       return {

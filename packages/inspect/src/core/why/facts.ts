@@ -24,7 +24,10 @@ export interface AnyObject {
 export interface Facts<T = AnyObject> {
   readonly subject: Subject;
   readonly nowMs: number;
-  /** The object to explain. For a deleted pod, this is its last known state, provided that the API can still return it. */
+  /**
+   * The object to explain. For a deleted pod, this is its last known state, provided that the API can still
+   * return it.
+   */
   readonly object: T | undefined;
   readonly isGone: boolean;
   /** The newest first. */
@@ -32,8 +35,8 @@ export interface Facts<T = AnyObject> {
   /** The pod's node, if the object is a pod. */
   readonly node?: Node | undefined;
   /**
-   * The object that this one is waiting for. For example, a pod waits for a claim, a workload or Service for a pod, and a namespace for an
-   * object in it.
+   * The object that this one is waiting for. For example, a pod waits for a claim, a workload or Service for
+   * a pod, and a namespace for an object in it.
    */
   readonly awaited?: Facts | undefined;
   /** What could not be read, with the reason. */
@@ -44,7 +47,10 @@ export interface Facts<T = AnyObject> {
   readonly isIncomplete?: boolean;
   /** Set if the object depends on a controller manager and none is running. */
   readonly noController?: Explanation | undefined;
-  /** Set if kubelab created the object or its workload. `isUnchanged` is false if the user may have edited that. */
+  /**
+   * Set if kubelab created the object or its workload. `isUnchanged` is false if the user may have edited
+   * that.
+   */
   readonly origin?: { readonly name: string; readonly isUnchanged: boolean } | undefined;
   /** For an object that does not exist: a quota that may have rejected it. */
   readonly quota?: Explanation | undefined;
@@ -58,9 +64,15 @@ export interface Explanation extends Steps {
   readonly evidence: readonly string[];
   /** Set if the cause lies further on. `waits` is the sentence that says what the subject is waiting for. */
   readonly link?: { readonly waits: string; readonly inner: Explanation } | undefined;
-  /** The object that this explains. It is not set for the part of an explanation that has no object of its own. */
+  /**
+   * The object that this explains. It is not set for the part of an explanation that has no object of its
+   * own.
+   */
   readonly source?: Facts | undefined;
-  /** Alternative advice that is shown if `next` says to wait but the object has not changed for a long time. May be empty. */
+  /**
+   * Alternative advice that is shown if `next` says to wait but the object has not changed for a long time.
+   * May be empty.
+   */
   readonly whenOverdue?: string | undefined;
   /**
    * Overrides the cause's severity: the state may resolve on its own (`pending`), may or may not be a fault
@@ -71,13 +83,18 @@ export interface Explanation extends Steps {
   readonly isIndependent?: true;
   /** Set for a Service if some of its other ports work. */
   readonly isPartial?: boolean;
-  /** The object to repair, if it is not the subject. A scan merges the explanations that name the same one. */
+  /**
+   * The object to repair, if it is not the subject. A scan merges the explanations that name the same one.
+   */
   readonly culprit?: Subject | undefined;
   /** The container whose log may say more. */
   readonly container?: string | undefined;
 }
 
-/** The next step that is suggested to the user. To advise waiting, build the value with `wait`, `waitOr` or `waitThen`. */
+/**
+ * The next step that is suggested to the user. To advise waiting, build the value with `wait`, `waitOr` or
+ * `waitThen`.
+ */
 export type Advice = string | Pick<Explanation, 'next' | 'changes' | 'whenOverdue'>;
 
 /** The result when the rules find no problem. */
@@ -140,8 +157,9 @@ export function because(
 }
 
 /**
- * Builds the explanation for an object that is waiting for another object, which `inner` explains. The answer is `sentence`, followed by
- * the root cause from `inner`. If the root cause is further down a chain of objects, the intermediate ones are listed as evidence.
+ * Builds the explanation for an object that is waiting for another object, which `inner` explains. The answer
+ * is `sentence`, followed by the root cause from `inner`. If the root cause is further down a chain of
+ * objects, the intermediate ones are listed as evidence.
  */
 export function through(
   sentence: string,
@@ -171,7 +189,10 @@ export function eventText(event: Event | undefined): string | undefined {
   return event && said(`event ${event.reason}`, event.message);
 }
 
-/** Returns the Warning events since the object was last edited. Earlier events may be about a mistake that has been fixed. */
+/**
+ * Returns the Warning events since the object was last edited. Earlier events may be about a mistake that has
+ * been fixed.
+ */
 export function currentWarnings({ events, object }: Pick<Facts, 'events' | 'object'>): Event[] {
   const { generation, resourceVersion } = object?.metadata ?? {};
   const editedMs = lastEditMs(object);

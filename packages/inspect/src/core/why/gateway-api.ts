@@ -1,6 +1,6 @@
 /**
- * The kinds of the Gateway API, and the fields that `why` reads. The rules rely on the standard conditions, so they work with any
- * controller.
+ * The kinds of the Gateway API, and the fields that `why` reads. The rules rely on the standard conditions,
+ * so they work with any controller.
  */
 import type { LabelSelector } from '@kubelab/api';
 import { intersect } from '@kubelab/api/gateway-rules';

@@ -82,7 +82,10 @@ async function routesOf(gateway: Gateway, look: Lookup) {
   return (await Promise.all(lists)).flat();
 }
 
-/** Explains why these listeners of a Gateway or ListenerSet do not work. A route does not depend on the other listeners. */
+/**
+ * Explains why these listeners of a Gateway or ListenerSet do not work. A route does not depend on the other
+ * listeners.
+ */
 export async function whyNotListening(
   kind: Kind,
   gateway: Gateway,

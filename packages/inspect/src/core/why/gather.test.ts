@@ -38,7 +38,10 @@ function make(kind: Kind, name: string, fields: object = {}, metadata: object = 
 }
 type Stored = ReturnType<typeof make>;
 
-/** Runs `why` on the first object, in a cluster that contains only these objects. The result starts with the outcome and cause. */
+/**
+ * Runs `why` on the first object, in a cluster that contains only these objects. The result starts with the
+ * outcome and cause.
+ */
 async function ask(
   objects: readonly [Stored, ...Stored[]],
   forbidden?: Kind,

@@ -1,4 +1,7 @@
-/** Collects the facts about an object with the caller's read function. The rules for its kind decide which related objects are read. */
+/**
+ * Collects the facts about an object with the caller's read function. The rules for its kind decide which
+ * related objects are read.
+ */
 import type { Event, Pod } from '@kubelab/api';
 import { discoverResources } from '@kubelab/api/discovery';
 import { errorMessage } from '@kubelab/component-base/errors';
@@ -17,8 +20,8 @@ import type { Lookup } from './rules.ts';
 const OBJECTS_MAX = 200;
 
 /**
- * Gathers the facts about `subject`. Rejects only if the object itself cannot be read. Other failures are listed
- * in `unread`. Without `readText`, it reads only objects, and no logs, sockets or metrics.
+ * Gathers the facts about `subject`. Rejects only if the object itself cannot be read. Other failures are
+ * listed in `unread`. Without `readText`, it reads only objects, and no logs, sockets or metrics.
  */
 export async function gather(
   read: Read,
@@ -67,7 +70,9 @@ export class Question {
     this.#nowMs = nowMs;
   }
 
-  /** After one timeout, a kubelet is not asked again, so that a dead node does not delay a scan once per pod. */
+  /**
+   * After one timeout, a kubelet is not asked again, so that a dead node does not delay a scan once per pod.
+   */
   async #fromNode<T>(node: string | undefined, ask: () => Promise<T> | undefined): Promise<T | undefined> {
     try {
       if (!this.#silentNodes.has(node)) return await ask();
@@ -106,8 +111,8 @@ export class Question {
   }
 
   /**
-   * Reads the last state of a deleted pod. It takes the pod's resourceVersion from its Events, and lists the pod at that version. This
-   * works until etcd compacts that revision.
+   * Reads the last state of a deleted pod. It takes the pod's resourceVersion from its Events, and lists the
+   * pod at that version. This works until etcd compacts that revision.
    */
   async #lastState({ subject, events }: Facts): Promise<Pod | undefined> {
     const version = Math.max(
@@ -210,7 +215,10 @@ function listPath(kind: Kind, namespace: string | undefined, query: Record<strin
   return `${pathOf(kind, namespace)}?${new URLSearchParams(query).toString()}`;
 }
 
-/** Returns the object's events, newest first. If several objects have had this name, only the latest object's events are returned. */
+/**
+ * Returns the object's events, newest first. If several objects have had this name, only the latest object's
+ * events are returned.
+ */
 async function eventsOf(look: Lookup, object: AnyObject | undefined): Promise<Event[]> {
   const { kind, name } = look.subject;
   const fieldSelector = `involvedObject.kind=${kind},involvedObject.name=${name.replace(/[\\,=]/g, '\\$&')}`;

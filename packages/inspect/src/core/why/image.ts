@@ -118,7 +118,10 @@ export function explainPullError(
   };
 }
 
-/** Returns the newest event with this reason, unless its container has had an event of the kind `outdatedBy` since. */
+/**
+ * Returns the newest event with this reason, unless its container has had an event of the kind `outdatedBy`
+ * since.
+ */
 function current(facts: Facts, reason: string, outdatedBy: string): Event | undefined {
   const event = findEvent(facts, [reason]);
   const outdates = (other: Event, { involvedObject }: Event) =>

@@ -72,7 +72,10 @@ async function checkSecrets({ metadata, spec }: Ingress, look: Lookup): Promise<
   return (await Promise.all(problems)).find(Boolean);
 }
 
-/** Returns what the built-in controller reports. Its events cannot be used, because they outlive a fix and expire. */
+/**
+ * Returns what the built-in controller reports. Its events cannot be used, because they outlive a fix and
+ * expire.
+ */
 async function findNotices(ingress: Ingress, classes: readonly IngressClass[], look: Lookup) {
   const hosts = new Set(hostsOf(ingress));
   const rivals = (await look.optional(look.cluster.list<Ingress>(INGRESSES)))?.filter(

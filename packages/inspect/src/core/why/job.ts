@@ -236,8 +236,8 @@ export const cronJobRules: Rules<CronJob, Rejected & { jobs: readonly Job[] }> =
 const START_SLACK_MS = 5000;
 
 /**
- * Explains a run that missed `startingDeadlineSeconds`. The controller usually skips such a run without an event, so this function checks
- * the schedule itself.
+ * Explains a run that missed `startingDeadlineSeconds`. The controller usually skips such a run without an
+ * event, so this function checks the schedule itself.
  */
 function whyMissed(facts: Known<CronJob>, schedule: string): Explanation | undefined {
   const { object, nowMs } = facts;
@@ -255,7 +255,9 @@ function whyMissed(facts: Known<CronJob>, schedule: string): Explanation | undef
   );
 }
 
-/** Returns the first time in the schedule that is later than both the CronJob's last run and its last edit. */
+/**
+ * Returns the first time in the schedule that is later than both the CronJob's last run and its last edit.
+ */
 function dueTime(cronJob: CronJob): number | undefined {
   const { metadata, spec, status } = cronJob;
   const afterMs = Math.max(

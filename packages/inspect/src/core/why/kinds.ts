@@ -88,8 +88,8 @@ export async function findKind(read: Read, word: string): Promise<FoundKind | un
 }
 
 /**
- * Finds a kind by name. Returns the kind's preferred version even if `word` specifies another version, because all versions serve the same
- * objects.
+ * Finds a kind by name. Returns the kind's preferred version even if `word` specifies another version,
+ * because all versions serve the same objects.
  */
 export function kindNamed(allVersions: readonly DiscoveredResource[], word: string): FoundKind | undefined {
   const [wanted = '', ...rest] = word.toLowerCase().split('.');

@@ -1,4 +1,7 @@
-/** An expired Lease does not prove that its holder is dead. This file looks for a reason why it cannot be renewed. */
+/**
+ * An expired Lease does not prove that its holder is dead. This file looks for a reason why it cannot be
+ * renewed.
+ */
 import type { Lease, Pod, ValidatingWebhookConfiguration } from '@kubelab/api';
 import { admissionRuleMatches } from '@kubelab/api/rbac';
 import { labelSelectorMatcher } from '@kubelab/api/labels';
@@ -11,13 +14,19 @@ import { type Lookup, subjectOf } from './rules.ts';
 /** A tolerance for a late Lease renewal, and for a browser's clock skew. */
 const LEASE_SLACK_MS = 5000;
 
-/** A component without leader election may keep a Lease only for its annotations. It has no duration, and never expires. */
+/**
+ * A component without leader election may keep a Lease only for its annotations. It has no duration, and
+ * never expires.
+ */
 export function hasExpired(lease: Lease | undefined, nowMs: number): boolean {
   const { renewTime, leaseDurationSeconds = Infinity } = lease?.spec ?? {};
   return nowMs - Date.parse(renewTime ?? '') > leaseDurationSeconds * 1000 + LEASE_SLACK_MS;
 }
 
-/** Explains an expired Lease by what blocks writes. Returns undefined if the fault seems to lie with its holder. */
+/**
+ * Explains an expired Lease by what blocks writes. Returns undefined if the fault seems to lie with its
+ * holder.
+ */
 export async function whyNotRenewed(lease: Lease, look: Lookup): Promise<Explanation | undefined> {
   const webhooks = await webhooksFor(lease, look);
   const stopped = await allStopped(look);
@@ -72,7 +81,10 @@ async function webhooksFor(lease: Lease, look: Lookup) {
     );
 }
 
-/** Returns the Leases of the leaders and nodes if all of them are overdue, although their processes seem to run. */
+/**
+ * Returns the Leases of the leaders and nodes if all of them are overdue, although their processes seem to
+ * run.
+ */
 async function allStopped(look: Lookup): Promise<Lease[] | undefined> {
   const system = look.in('kube-system');
   const leaders = await Promise.all(

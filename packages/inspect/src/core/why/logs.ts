@@ -1,4 +1,7 @@
-/** Reads the end of a container's log, and recognizes the errors of the operating system and of Kubernetes in it. */
+/**
+ * Reads the end of a container's log, and recognizes the errors of the operating system and of Kubernetes in
+ * it.
+ */
 import type { ContainerStatus, Pod } from '@kubelab/api';
 import { humanDuration } from '@kubelab/api/age';
 import { withoutColours } from '../plain-text.ts';
@@ -101,7 +104,8 @@ export function currentErrors(
   const isSeveral = all.length >= REPEATS || (first !== last && wording(first) === wording(last));
   const isAtEnd = log.slice(-REPEATS).includes(last);
   const isRepeating = isSeveral && agoMs < Math.min(RECENT_MS, 2 * gapMs + (isAtEnd ? 30_000 : 5000));
-  // Lines after the errors of a program's start mean that it has got over them. Later, they may belong to the failed request.
+  // Lines after the errors of a program's start mean that it has got over them. Later, they may belong to the
+  // failed request.
   const isAfterStart = runMsOf(status, last.ms) > START_MS;
   if (!isRepeating && last !== log.at(-1) && !(isSeveral && isAfterStart && isAtEnd)) return undefined;
   const lines = recent.slice(-REPEATS).map(({ text }) => text);
@@ -154,7 +158,9 @@ export function quote(log: readonly string[] = []): string[] {
   );
 }
 
-/** Explains an error in the log that a setting of the pod causes. The answer is a clause about the container. */
+/**
+ * Explains an error in the log that a setting of the pod causes. The answer is a clause about the container.
+ */
 export function whyLogged({ spec }: Pod, name: string, log: readonly string[]): Explanation | undefined {
   const recent = log.slice(-10);
   const logged = (pattern: RegExp) => recent.findLast((line) => pattern.test(line));

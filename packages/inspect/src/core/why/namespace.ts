@@ -109,8 +109,8 @@ async function unconvertible(message: string, look: Lookup) {
 }
 
 /**
- * Returns the facts about one remaining object that blocks the namespace's deletion. Picks a pod if there is one, because the deletion of
- * claims and owners in turn waits for pods.
+ * Returns the facts about one remaining object that blocks the namespace's deletion. Picks a pod if there is
+ * one, because the deletion of claims and owners in turn waits for pods.
  */
 async function leftIn(namespace: Namespace, look: Lookup): Promise<Facts | undefined> {
   const message = troubleOf(namespace, 'NamespaceContentRemaining') ?? '';
@@ -127,7 +127,10 @@ async function leftIn(namespace: Namespace, look: Lookup): Promise<Facts | undef
   return undefined;
 }
 
-/** Explains a deletion that is blocked by `spec.finalizers`, which can only be changed through the `finalize` subresource. */
+/**
+ * Explains a deletion that is blocked by `spec.finalizers`, which can only be changed through the `finalize`
+ * subresource.
+ */
 function whySpecFinalizer(facts: Known<Namespace>): Explanation | undefined {
   const { metadata, spec } = facts.object;
   const all = spec?.finalizers ?? [];

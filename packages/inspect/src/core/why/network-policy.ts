@@ -51,7 +51,10 @@ function isolating(
   );
 }
 
-/** Returns a sentence listing the policies that restrict a pod in one direction, or undefined if there are none. */
+/**
+ * Returns a sentence listing the policies that restrict a pod in one direction, or undefined if there are
+ * none.
+ */
 export function restrictionOf(policies: readonly NetworkPolicy[], pod: Pod, type: 'Ingress' | 'Egress') {
   const found = isolating(policies, pod, type);
   const isOpen = found
@@ -61,7 +64,10 @@ export function restrictionOf(policies: readonly NetworkPolicy[], pod: Pod, type
   return `Its ${type.toLowerCase()} is restricted by NetworkPolicy ${some(found.map(nameOf))}.`;
 }
 
-/** Reports whether a rule covers a Service port. Policies apply to the pod's `targetPort`, not to the Service's `port`. */
+/**
+ * Reports whether a rule covers a Service port. Policies apply to the pod's `targetPort`, not to the
+ * Service's `port`.
+ */
 function coversPort({ ports = [] }: Rule, pod: Pod, servicePort: ServicePort) {
   const { protocol = 'TCP' } = servicePort;
   const port = Number(targetPortOn(servicePort, pod));
@@ -71,7 +77,10 @@ function coversPort({ ports = [] }: Rule, pod: Pod, servicePort: ServicePort) {
   return [undefined, ...names].some((name) => hasPort(ports, { protocol, port, name }));
 }
 
-/** Whether the ingress rule allows the client. Returns undefined if the answer depends on an unknown client or on the client's address. */
+/**
+ * Whether the ingress rule allows the client. Returns undefined if the answer depends on an unknown client or
+ * on the client's address.
+ */
 function admits({ from = [] }: Rule, pod: Pod, client: Client | undefined): boolean | undefined {
   if (from.length === 0) return true;
   if (client === undefined) return undefined;
@@ -87,8 +96,9 @@ function admits({ from = [] }: Rule, pod: Pod, client: Client | undefined): bool
 }
 
 /**
- * Checks whether NetworkPolicies allow traffic to `ports`. Returns a problem if a port is blocked, an `unknown` finding if only some
- * clients are allowed or a CNI plugin may have policies of its own, and undefined if the ports are open.
+ * Checks whether NetworkPolicies allow traffic to `ports`. Returns a problem if a port is blocked, an
+ * `unknown` finding if only some clients are allowed or a CNI plugin may have policies of its own, and
+ * undefined if the ports are open.
  */
 export async function checkPolicies(
   { metadata, spec }: Service,
@@ -154,8 +164,8 @@ export async function checkPolicies(
 }
 
 /**
- * Checks whether NetworkPolicies block the backends of an Ingress or a route. kubelab's own controller (`isOwn`) is treated as a pod in
- * kube-system. For other controllers, the client is unknown.
+ * Checks whether NetworkPolicies block the backends of an Ingress or a route. kubelab's own controller
+ * (`isOwn`) is treated as a pod in kube-system. For other controllers, the client is unknown.
  */
 export async function checkBackendPolicies(backends: readonly Backend[], isOwn: boolean, look: Lookup) {
   const client: Client | undefined = isOwn

@@ -181,8 +181,8 @@ export function whyNotReady(node: Node, noun = 'it'): Explanation | undefined {
 }
 
 function whyUnderPressure(facts: Facts, node: Node): Explanation | undefined {
-  // Apart from health conditions such as Ready, a node condition indicates a problem when its status is True. This also holds for
-  // conditions from a node problem detector.
+  // Apart from health conditions such as Ready, a node condition indicates a problem when its status is True.
+  // This also holds for conditions from a node problem detector.
   const bad = (node.status?.conditions ?? []).filter(
     (each) => each.status === 'True' && (isBad(each) || !/Ready$|Healthy$|Voter$/.test(each.type)),
   );

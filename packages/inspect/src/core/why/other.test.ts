@@ -4,7 +4,9 @@ import { diagnose } from './explain.ts';
 import { gather } from './gather.ts';
 import type { Read } from './kinds.ts';
 
-/** Diagnoses a custom resource that has the same kind name as a built-in kind, in an otherwise empty cluster. */
+/**
+ * Diagnoses a custom resource that has the same kind name as a built-in kind, in an otherwise empty cluster.
+ */
 async function ask(status: unknown, events: readonly object[] = []) {
   const subject = { group: 'a.io', version: 'v1', resource: 'pods', kind: 'Pod', namespace: 'n', name: 'x' };
   const object = { metadata: { name: 'x', namespace: 'n', uid: 'u', generation: 2 }, status };

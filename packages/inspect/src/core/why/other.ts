@@ -1,4 +1,7 @@
-/** Generic rules for kinds that have no specific rules, such as custom resources. They never report an object as healthy. */
+/**
+ * Generic rules for kinds that have no specific rules, such as custom resources. They never report an object
+ * as healthy.
+ */
 import type { Condition } from '../objects.ts';
 import { dependentsOf } from './dependents.ts';
 import {
@@ -41,7 +44,10 @@ export function isBad({ type, status, reason = '' }: Condition): boolean {
   return status !== 'True';
 }
 
-/** Returns the conditions in `value`, including nested ones such as those of a Gateway's listeners or a route's parents. */
+/**
+ * Returns the conditions in `value`, including nested ones such as those of a Gateway's listeners or a
+ * route's parents.
+ */
 export function conditionsIn(value: unknown, depth = 0): Condition[] {
   if (typeof value !== 'object' || value === null || depth > 4) return [];
   return Object.entries(value).flatMap(([key, inner]: [string, unknown]) => {

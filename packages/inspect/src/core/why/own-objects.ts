@@ -1,4 +1,7 @@
-/** WHY-4: `why` does not advise editing an object that kubelab created, unless that undoes a change of the user's. */
+/**
+ * WHY-4: `why` does not advise editing an object that kubelab created, unless that undoes a change of the
+ * user's.
+ */
 import type { OwnerReference, Pod } from '@kubelab/api';
 import { controllerOf } from '@kubelab/api/owners';
 import { builtInContainer } from '@kubelab/api/pods';

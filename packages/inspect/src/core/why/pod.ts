@@ -120,8 +120,8 @@ export const podRules: Rules<Pod, Related> = {
 };
 
 /**
- * Adds a note about the NetworkPolicies that restrict the pod, because blocked connections often make programs fail or hang. The policies
- * are only mentioned, because they may not be the cause.
+ * Adds a note about the NetworkPolicies that restrict the pod, because blocked connections often make
+ * programs fail or hang. The policies are only mentioned, because they may not be the cause.
  */
 function withPolicies({ object, policies = [] }: Known<Pod, Related>, found: Finding): Finding {
   const [ingress, egress] = [
@@ -149,8 +149,8 @@ function isOutdated({ object: pod, owner }: Known<Pod, Related>): boolean {
   if (owner === undefined || template === undefined || isPodTerminal(pod)) return false;
   const revision = owner.status?.updateRevision;
   if (revision !== undefined) {
-    // A StatefulSet pod whose ordinal is below `rollingUpdate.partition` does not count as outdated, because it would be recreated from the
-    // old template.
+    // A StatefulSet pod whose ordinal is below `rollingUpdate.partition` does not count as outdated, because
+    // it would be recreated from the old template.
     const index = Number(name.slice(name.lastIndexOf('-') + 1)) - (owner.spec?.ordinals?.start ?? 0);
     return (
       labels['controller-revision-hash'] !== revision &&
@@ -159,8 +159,9 @@ function isOutdated({ object: pod, owner }: Known<Pod, Related>): boolean {
   }
   const generation = owner.metadata.annotations?.['deprecated.daemonset.template.generation'];
   if (generation !== undefined) return (labels['pod-template-generation'] ?? generation) !== generation;
-  // Skip the template comparison if the owner has its own controller, as a Deployment's ReplicaSet does. A Deployment never changes a
-  // ReplicaSet's template, so the pod can only differ from that template because of admission.
+  // Skip the template comparison if the owner has its own controller, as a Deployment's ReplicaSet does. A
+  // Deployment never changes a ReplicaSet's template, so the pod can only differ from that template because
+  // of admission.
   if (controllerOf(owner) !== undefined) return false;
   const essence = ({ nodeSelector, containers }: Pod['spec']) =>
     JSON.stringify([
@@ -271,7 +272,10 @@ function whyFrozen(facts: Known<Pod>): Explanation | undefined {
   );
 }
 
-/** Explains a pod in which some containers have completed. It stays NotReady, and a Job does not count it as finished. */
+/**
+ * Explains a pod in which some containers have completed. It stays NotReady, and a Job does not count it as
+ * finished.
+ */
 function whyUnfinished(facts: Known<Pod>, all: readonly ContainerStatus[]): Explanation {
   const own = facts.object.status?.containerStatuses ?? all;
   const [done, running] = [
@@ -385,8 +389,8 @@ export function whyGone(facts: Facts<Pod>): Explanation | undefined {
   const { object: pod, events } = facts;
   const evicted = whyEvicted(facts);
   if (evicted !== undefined || events.length === 0) return evicted;
-  // A pod is often deleted because it was failing, so look for failed containers. Ignore containers that stopped only because the pod was
-  // deleted.
+  // A pod is often deleted because it was failing, so look for failed containers. Ignore containers that
+  // stopped only because the pod was deleted.
   const statuses = [...(pod?.status?.initContainerStatuses ?? []), ...(pod?.status?.containerStatuses ?? [])];
   const trouble = statuses
     .filter(
@@ -404,7 +408,8 @@ export function whyGone(facts: Facts<Pod>): Explanation | undefined {
     owner === undefined
       ? 'Recreate it if you need it. Only the pods of a workload are replaced automatically.'
       : `${kubectl(facts, 'describe', owner.kind, owner.name)} shows whether its owner deleted or replaced it.`;
-  // Only claim that the pod was not evicted if its last known state has a `deletionTimestamp`. An earlier state would not show an eviction.
+  // Only claim that the pod was not evicted if its last known state has a `deletionTimestamp`. An earlier
+  // state would not show an eviction.
   const answer =
     pod?.metadata.deletionTimestamp === undefined
       ? `${title(facts)} no longer exists. No event reports an eviction, and the cause is unknown.`

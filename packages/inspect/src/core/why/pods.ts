@@ -5,7 +5,10 @@ import { controllerOf } from '@kubelab/api/owners';
 import { isPodActive, isPodReady, isTerminating } from '@kubelab/api/pods';
 import { type AnyObject, type Facts, kubectl, newestFirst, some } from './facts.ts';
 
-/** Converts a selector to the query parameters of a list request. A missing or empty selector lists everything. */
+/**
+ * Converts a selector to the query parameters of a list request. A missing or empty selector lists
+ * everything.
+ */
 export function selecting(selector: Parameters<typeof formatLabelSelector>[0]): Record<string, string> {
   const text = formatLabelSelector(selector);
   return text.startsWith('<') ? {} : { labelSelector: text };
@@ -22,8 +25,8 @@ export function ownedBy(...owners: readonly AnyObject[]): (owned: AnyObject) => 
 }
 
 /**
- * Returns the name of the pod that best shows the problem: the newest one that is not ready. Terminating and finished pods are considered
- * last.
+ * Returns the name of the pod that best shows the problem: the newest one that is not ready. Terminating and
+ * finished pods are considered last.
  */
 export function inTrouble(pods: readonly Pod[]): string | undefined {
   return pods
@@ -57,8 +60,8 @@ export function isPlannedExit(end: ContainerStateTerminated): boolean {
 }
 
 /**
- * Reports whether a running container is likely to fail again, because it has not yet run much longer than before
- * its last restart. A crash-looping container is ready for part of the time.
+ * Reports whether a running container is likely to fail again, because it has not yet run much longer than
+ * before its last restart. A crash-looping container is ready for part of the time.
  */
 export function isFlapping(status: ContainerStatus, nowMs: number): boolean {
   const { reason = '', ...times } = status.lastState?.terminated ?? {};
@@ -89,8 +92,8 @@ export function oldest(pods: readonly Pod[]): Pod | undefined {
 }
 
 /**
- * Returns a data loss warning to append when advising the user to delete this pod. Returns an empty string if the pod has no emptyDir or
- * ephemeral volumes.
+ * Returns a data loss warning to append when advising the user to delete this pod. Returns an empty string if
+ * the pod has no emptyDir or ephemeral volumes.
  */
 export function lossWarning(pod: Pod | undefined): string {
   const lost = (pod?.spec.volumes ?? []).filter(({ emptyDir, ephemeral }) => emptyDir ?? ephemeral);

@@ -174,7 +174,9 @@ function whyNotExecutable(
   return because(cause, clause, [], next);
 }
 
-/** Refines what the pod's status shows. `service` is the problem of a Service that errors in a log mention. */
+/**
+ * Refines what the pod's status shows. `service` is the problem of a Service that errors in a log mention.
+ */
 export function withPrograms(facts: Known<Pod, Programs>, found: Finding, service?: Explanation): Finding {
   const { programs = [], subject } = facts;
   const isCertain = (clue: Explanation) => clue.weight === undefined && !isWarning(clue);

@@ -1,4 +1,7 @@
-/** A rejected object leaves no trace in the cluster, so these rules point to the quota that may have rejected it. */
+/**
+ * A rejected object leaves no trace in the cluster, so these rules point to the quota that may have rejected
+ * it.
+ */
 import type { ResourceQuota } from '@kubelab/api';
 import { compareQuantities } from '@kubelab/api/quantity';
 import { because, type Explanation, healthy, kubectlIn, nameOf, title } from './facts.ts';

@@ -1,4 +1,6 @@
-/** Finds what changed shortly before a pod began to fail: its workload's template, or an object that it reads. */
+/**
+ * Finds what changed shortly before a pod began to fail: its workload's template, or an object that it reads.
+ */
 import type { Pod, PodTemplateSpec } from '@kubelab/api';
 import { humanDuration } from '@kubelab/api/age';
 import { controllerOf } from '@kubelab/api/owners';
@@ -96,7 +98,10 @@ function referencesOf({ spec: { containers, initContainers = [], volumes = [] } 
   ] as const;
 }
 
-/** Describes the rollout that created the pod, if it is its workload's latest and there was an earlier revision. */
+/**
+ * Describes the rollout that created the pod, if it is its workload's latest and there was an earlier
+ * revision.
+ */
 async function rolloutOf(pod: Pod, look: Lookup) {
   const owner = controllerOf(pod);
   if (owner === undefined || !/^(Replica|Stateful|Daemon)Set$/.test(owner.kind)) return undefined;

@@ -14,7 +14,10 @@ import { GRANTS, GROUP, type Reference } from './gateway-api.ts';
 import { SECRETS, SERVICES } from './kinds.ts';
 import type { Lookup } from './rules.ts';
 
-/** Checks that each reference to another namespace has a ReferenceGrant there. `usualKind` is the default for a reference's `kind`. */
+/**
+ * Checks that each reference to another namespace has a ReferenceGrant there. `usualKind` is the default for
+ * a reference's `kind`.
+ */
 export async function checkGrants(
   user: Pick<Subject, 'kind' | 'namespace' | 'name'>,
   references: readonly Reference[],

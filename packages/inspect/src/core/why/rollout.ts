@@ -1,5 +1,6 @@
 /**
- * Explains why the pods of a Deployment, ReplicaSet, ReplicationController, StatefulSet or DaemonSet are not all up to date and available.
+ * Explains why the pods of a Deployment, ReplicaSet, ReplicationController, StatefulSet or DaemonSet are not
+ * all up to date and available.
  */
 import type { DaemonSet, Deployment, Node, Pod, ReplicaSet, StatefulSet } from '@kubelab/api';
 import { isNodeDnsDeployment } from '@kubelab/api/cluster-dns';
@@ -50,15 +51,17 @@ export const rolloutRules: Rules<Workload, Related> = {
   async gather(workload, look) {
     const { kind } = look.subject;
     const { selector, template } = workload.spec;
-    // A ReplicationController's selector is a plain label map, not a LabelSelector. Its pods are therefore found by owner reference only.
+    // A ReplicationController's selector is a plain label map, not a LabelSelector. Its pods are therefore
+    // found by owner reference only.
     const query = kind === 'ReplicationController' ? {} : selecting(selector);
     const owners =
       kind === 'Deployment' ? (await look.list(REPLICA_SETS, query)).filter(ownedBy(workload)) : [workload];
     const pods = (await look.list<Pod>(PODS, query)).filter(ownedBy(...owners));
     const active = pods.filter(isPodActive);
     const { isComplete, wanted } = progressOf(kind, workload);
-    // Evicted pods remain in the API after they have been replaced, so ignore them once enough pods are active. Do not ignore them for a
-    // StatefulSet or DaemonSet, which cannot replace such a pod until it has been deleted.
+    // Evicted pods remain in the API after they have been replaced, so ignore them once enough pods are
+    // active. Do not ignore them for a StatefulSet or DaemonSet, which cannot replace such a pod until it has
+    // been deleted.
     const relevant = isComplete
       ? active
       : pods.filter(
@@ -169,8 +172,8 @@ function progressOf(kind: string, { metadata, spec, status = {} }: Workload) {
 }
 
 /**
- * Returns the error that prevents the workload from creating pods, if any. A Deployment copies the ReplicaFailure condition from its
- * ReplicaSet, but StatefulSets and DaemonSets only report an event.
+ * Returns the error that prevents the workload from creating pods, if any. A Deployment copies the
+ * ReplicaFailure condition from its ReplicaSet, but StatefulSets and DaemonSets only report an event.
  */
 function rejectionOf(workload: Workload, events: Lookup['events']) {
   const failure = getCondition(workload.status?.conditions, 'ReplicaFailure');
@@ -180,7 +183,10 @@ function rejectionOf(workload: Workload, events: Lookup['events']) {
   return isFailure ? { message: newest.message ?? '', text: eventText(newest) } : undefined;
 }
 
-/** Returns the name of a terminating PersistentVolumeClaim that blocks the creation of one of the StatefulSet's pods. */
+/**
+ * Returns the name of a terminating PersistentVolumeClaim that blocks the creation of one of the
+ * StatefulSet's pods.
+ */
 async function terminatingClaim(
   { metadata, spec }: Workload,
   pods: readonly Pod[],

@@ -1,4 +1,6 @@
-/** Explains why a route is not attached to a Gateway, or why the listeners that it is attached to do not work. */
+/**
+ * Explains why a route is not attached to a Gateway, or why the listeners that it is attached to do not work.
+ */
 import { selectsListener } from '@kubelab/api/gateway-rules';
 import type { Condition } from '../objects.ts';
 import { advise, change } from './changes.ts';

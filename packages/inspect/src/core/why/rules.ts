@@ -6,12 +6,16 @@ import type { AnyObject, Explanation, Facts, Finding, Subject } from './facts.ts
 import type { Kind } from './kinds.ts';
 
 /**
- * Gives read access to the cluster. Lookups are in the subject's namespace by default. Use `cluster` for objects outside that namespace.
+ * Gives read access to the cluster. Lookups are in the subject's namespace by default. Use `cluster` for
+ * objects outside that namespace.
  */
 export interface Lookup {
   readonly subject: Subject;
   readonly nowMs: number;
-  /** True for the object that the user asked about. False for an object that is examined because another one waits for it. */
+  /**
+   * True for the object that the user asked about. False for an object that is examined because another one
+   * waits for it.
+   */
   readonly isAsked: boolean;
   /** The subject's events, the newest first. */
   readonly events: Facts['events'];
@@ -27,27 +31,33 @@ export interface Lookup {
   readonly isLive: boolean;
   /** Reads an API path as text. `what` names it in an error, and `node` is the node whose kubelet answers. */
   text(what: string, path: string, node?: string): Promise<string | undefined>;
-  /** Counts the log of the ready container that `key` identifies. Returns false if the question has read too many. */
+  /**
+   * Counts the log of the ready container that `key` identifies. Returns false if the question has read too
+   * many.
+   */
   mayReadLog(key: string): boolean;
   /** Returns undefined if the pod's sockets are not known. A failed read is recorded, as with `optional`. */
   sockets(pod: Pod): Promise<readonly ListeningSocket[] | undefined>;
   /**
-   * Awaits a read that is allowed to fail. If it fails, the failure is recorded and the promise resolves with undefined. The rules still
-   * run, but they can no longer report the object as healthy.
+   * Awaits a read that is allowed to fail. If it fails, the failure is recorded and the promise resolves with
+   * undefined. The rules still run, but they can no longer report the object as healthy.
    */
   optional<T>(reading: Promise<T>): Promise<T | undefined>;
   /** Rejects if the resources of the `required` API group cannot be discovered. */
   resources(required?: string): Promise<readonly DiscoveredResource[]>;
   /**
-   * Gathers the facts about another object. Returns undefined if no name is given, or if that object is already in the current dependency
-   * chain.
+   * Gathers the facts about another object. Returns undefined if no name is given, or if that object is
+   * already in the current dependency chain.
    */
   about(kind: Kind, name: string | undefined): Promise<Facts | undefined>;
   /** Returns the facts about the first object in `objects` that has a problem. */
   firstProblem(objects: readonly Subject[]): Promise<Facts | undefined>;
 }
 
-/** The input of a kind's `explain` function: the facts about an existing object, plus the related data `R` that `gather` has read. */
+/**
+ * The input of a kind's `explain` function: the facts about an existing object, plus the related data `R`
+ * that `gather` has read.
+ */
 export type Known<T, R = unknown> = Facts<T> & { readonly object: T } & Partial<R>;
 
 export interface Rules<T = AnyObject, R = unknown> {
@@ -55,8 +65,9 @@ export interface Rules<T = AnyObject, R = unknown> {
   readonly needsController?: boolean;
   gather?(object: T, look: Lookup): Promise<Partial<R> & Pick<Facts, 'awaited' | 'node'>>;
   /**
-   * Explains the object's state, without side effects. If the object is waiting for another object (`facts.awaited`) that has a problem,
-   * the `awaited` parameter explains that problem. Otherwise, `notes` has that object's notes.
+   * Explains the object's state, without side effects. If the object is waiting for another object
+   * (`facts.awaited`) that has a problem, the `awaited` parameter explains that problem. Otherwise, `notes`
+   * has that object's notes.
    */
   explain(facts: Known<T, R>, awaited?: Explanation, notes?: readonly Explanation[]): Finding;
 }

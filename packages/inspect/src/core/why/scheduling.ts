@@ -96,7 +96,10 @@ async function strandedVolume(claims: readonly (Facts | undefined)[], look: Look
   return volumes.find((volume) => volume !== undefined && isStranded(volume));
 }
 
-/** Returns the topology keys of the anti-affinity terms between two pods. A `namespaceSelector` is taken to match. */
+/**
+ * Returns the topology keys of the anti-affinity terms between two pods. A `namespaceSelector` is taken to
+ * match.
+ */
 function separatingKeys(first: Pod, second: Pod): string[] {
   const keysOf = ({ spec, metadata }: Pod, { metadata: { namespace = '', labels } }: Pod) =>
     (spec.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution ?? [])
@@ -237,8 +240,8 @@ function demands(facts: Known<Pod, Unscheduled>, reasons: string): (string | und
 }
 
 /**
- * Explains a deadlocked rolling update. The new pod cannot be scheduled until an old pod is removed, but the rollout does not allow
- * removing an old pod first.
+ * Explains a deadlocked rolling update. The new pod cannot be scheduled until an old pod is removed, but the
+ * rollout does not allow removing an old pod first.
  */
 function whyOldPodsBlock(
   facts: Known<Pod, Unscheduled>,
@@ -333,8 +336,8 @@ const STEPS: readonly (readonly [reason: RegExp, step: string])[] = [
 const STEPS_MAX = 3;
 
 /**
- * Suggests one step for each reason that the scheduler reports. Steps that restore a node come first, because they do not require a new
- * pod.
+ * Suggests one step for each reason that the scheduler reports. Steps that restore a node come first, because
+ * they do not require a new pod.
  */
 function stepsFor(facts: Known<Pod, Unscheduled>, reasons: string): Steps {
   const { nodes = [], object: pod } = facts;
@@ -353,7 +356,9 @@ function stepsFor(facts: Known<Pod, Unscheduled>, reasons: string): Steps {
   );
 }
 
-/** A node that is reserved for a role, such as the control plane, is only suggested if no other node matches. */
+/**
+ * A node that is reserved for a role, such as the control plane, is only suggested if no other node matches.
+ */
 function lastStep(allowed: readonly Node[], pod: Pod): Steps {
   const keys = allowed.map((node) => blockingTaint(node, pod)?.key ?? '');
   return keys.length > 0 && keys.every((key) => key.startsWith('node-role.'))

@@ -46,8 +46,8 @@ export async function checkPorts(service: Service, pods: readonly Pod[], look: L
 const AUXILIARY = /metric|prom|health|admin|debug|pprof|stat/;
 
 /**
- * Whether the Service must be wrong if it forwards to the closed port `target` of a pod that only listens on `open`.
- * The other explanation is that the program has failed to open its port.
+ * Whether the Service must be wrong if it forwards to the closed port `target` of a pod that only listens on
+ * `open`. The other explanation is that the program has failed to open its port.
  */
 export function isTargetWrong(pod: Pod, target: number, open: number, portName = ''): boolean {
   const declared = containerPorts([pod]);
@@ -68,7 +68,9 @@ export function portCandidates(target: number, open: readonly number[]): string 
   return `Check in the program's log and settings why it does not listen on port ${target}.${other}`;
 }
 
-/** Without `sockets`, only the declared ports can be compared. They prove nothing, so no patch is suggested. */
+/**
+ * Without `sockets`, only the declared ports can be compared. They prove nothing, so no patch is suggested.
+ */
 function whyWrongPort(
   facts: Known<Service>,
   pod: Pod,

@@ -1,4 +1,7 @@
-/** Explains why a Service has no endpoints or no external address, and why an object that refers to a Service cannot reach it. */
+/**
+ * Explains why a Service has no endpoints or no external address, and why an object that refers to a Service
+ * cannot reach it.
+ */
 import type { EndpointSlice, Pod, Service } from '@kubelab/api';
 import { ADDON_YIELDED } from '@kubelab/api/addons';
 import { humanDuration } from '@kubelab/api/age';
@@ -45,13 +48,19 @@ interface Related {
   missingNode: string | undefined;
   /** If the selector matches no pod: how the most similar pod differs. */
   nearMiss: string | undefined;
-  /** If the selector matches no pod: the Service for the same pods in another role, such as `db-rw` for `db-ro`. */
+  /**
+   * If the selector matches no pod: the Service for the same pods in another role, such as `db-rw` for
+   * `db-ro`.
+   */
   sibling: string | undefined;
-  /** True if the Service is being examined as another object's backend, in which case it does not need an external address. */
+  /**
+   * True if the Service is being examined as another object's backend, in which case it does not need an
+   * external address.
+   */
   isBackend: boolean;
   /**
-   * The effect of NetworkPolicies on the Service as a whole. It is not computed if `isBackend` is true, because only one port and one
-   * client matter for a backend.
+   * The effect of NetworkPolicies on the Service as a whole. It is not computed if `isBackend` is true,
+   * because only one port and one client matter for a backend.
    */
   policy: Finding | undefined;
 }
@@ -99,7 +108,8 @@ export const serviceRules: Rules<Service, Related> = {
       const isUnrelated = service.spec?.clusterIP === 'None' && !facts.nearMiss;
       const isSpare = found.cause === 'selector' && (isUnrelated || facts.sibling !== undefined);
       const isPartial = found.cause === 'port' && slices.some(({ ports }) => (ports ?? []).length > 0);
-      // The clients of a headless Service connect to its pods directly, so it may list ports that are turned off.
+      // The clients of a headless Service connect to its pods directly, so it may list ports that are turned
+      // off.
       const isHarmless = isSpare || (isPartial && service.spec?.clusterIP === 'None');
       return isSpare || isPartial ? { ...found, weight: isHarmless ? 'note' : 'warning', isPartial } : found;
     }
@@ -157,7 +167,10 @@ function whyNoAddress(facts: Known<Service>): Explanation | undefined {
   return because('load-balancer', `${without}.`, [eventText(warning)], next);
 }
 
-/** Describes the pods whose labels differ from the selector in one label. Those with a similar value or name come first. */
+/**
+ * Describes the pods whose labels differ from the selector in one label. Those with a similar value or name
+ * come first.
+ */
 function nearMisses({ metadata, spec }: Service, pods: readonly Pod[]) {
   const wanted = Object.entries(spec?.selector ?? {});
   const misses = pods.filter(isPodActive).flatMap((pod) => {
@@ -175,7 +188,10 @@ function nearMisses({ metadata, spec }: Service, pods: readonly Pod[]) {
   return misses.toSorted((a, b) => b.score - a.score);
 }
 
-/** Returns a Service with the same ports and selector keys, if such Services select all the pods that nearly match. */
+/**
+ * Returns a Service with the same ports and selector keys, if such Services select all the pods that nearly
+ * match.
+ */
 function siblingOf(service: Service, misses: ReturnType<typeof nearMisses>, services: readonly Service[]) {
   const keysOf = ({ spec }: Service) => Object.keys(spec?.selector ?? {}).toSorted();
   const shapeOf = (each: Service) => [keysOf(each), each.spec?.ports?.map(({ port }) => port)].join();
@@ -187,8 +203,8 @@ function siblingOf(service: Service, misses: ReturnType<typeof nearMisses>, serv
 }
 
 /**
- * Explains why a Service has no endpoints. The `pod` argument is the explanation for the newest of the Service's unready pods. If the
- * Service selects no pods, it is the explanation for the workload instead.
+ * Explains why a Service has no endpoints. The `pod` argument is the explanation for the newest of the
+ * Service's unready pods. If the Service selects no pods, it is the explanation for the workload instead.
  */
 function whyNoEndpoints(facts: Known<Service, Related>, pod?: Explanation): Explanation {
   const { object: service, slices = [], pods = [] } = facts;
@@ -279,7 +295,10 @@ function whyNoEndpoints(facts: Known<Service, Related>, pod?: Explanation): Expl
 }
 
 export interface Backends {
-  /** Set if the backend Service or its port does not exist. A Service without endpoints is reported in `awaited` instead. */
+  /**
+   * Set if the backend Service or its port does not exist. A Service without endpoints is reported in
+   * `awaited` instead.
+   */
   brokenBackend: Explanation | undefined;
 }
 

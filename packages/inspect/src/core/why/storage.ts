@@ -283,7 +283,10 @@ function differences(volume: PersistentVolume, claim: PersistentVolumeClaim): st
   return found.length === 0 && mismatch !== undefined ? [`is unsuitable (${mismatch})`] : found;
 }
 
-/** Finds the volume with the fewest differences, preferring the claim's class. Returns undefined if one matches. */
+/**
+ * Finds the volume with the fewest differences, preferring the claim's class. Returns undefined if one
+ * matches.
+ */
 function nearestVolume({ object, volumes = [] }: Claim) {
   const isOther = (volume: PersistentVolume) => storageClassOf(volume) !== storageClassOf(object);
   const [best] = volumes

@@ -1,10 +1,15 @@
-/** Finds a `subPath` that names no file of its ConfigMap. Kubernetes reports no error for it, and mounts an empty directory. */
+/**
+ * Finds a `subPath` that names no file of its ConfigMap. Kubernetes reports no error for it, and mounts an
+ * empty directory.
+ */
 import type { ConfigMap, Pod } from '@kubelab/api';
 import { because, type Explanation, some } from './facts.ts';
 import { CONFIG_MAPS } from './kinds.ts';
 import type { Lookup } from './rules.ts';
 
-/** The answer is a clause about the container. It is only a possible problem, unless `log` mentions the path. */
+/**
+ * The answer is a clause about the container. It is only a possible problem, unless `log` mentions the path.
+ */
 export async function whySubPath(
   { spec }: Pod,
   { volumeMounts = [] }: Pod['spec']['containers'][number],

@@ -34,7 +34,10 @@ export async function replaceCertificate(secret: TlsSecret, look: Lookup): Promi
   return advise`Store a valid certificate and its key with ${change('replace-certificate', command)}.`;
 }
 
-/** Checks the Secrets that `user`, such as `Ingress web`, serves for `hosts`. Each host needs only one certificate that covers it. */
+/**
+ * Checks the Secrets that `user`, such as `Ingress web`, serves for `hosts`. Each host needs only one
+ * certificate that covers it.
+ */
 export async function checkTlsSecrets(
   user: string,
   secrets: readonly TlsSecret[],
@@ -90,7 +93,10 @@ function whyNotValid({ notBeforeMs, notAfterMs }: CertificateFacts, nowMs: numbe
   return notBeforeMs > nowMs ? `is not valid until ${text(notBeforeMs)}` : undefined;
 }
 
-/** A wildcard in a certificate matches one label. A wildcard host counts as covered if the certificate has any name below it. */
+/**
+ * A wildcard in a certificate matches one label. A wildcard host counts as covered if the certificate has any
+ * name below it.
+ */
 export function covers(name: string, host: string): boolean {
   if (host.startsWith('*.')) return name.endsWith(host.slice(1));
   return name === host || name === host.replace(/^[^.]+/, '*');

@@ -1,4 +1,7 @@
-/** Compares whole answers with the transcripts in `testdata/`. Run it with `UPDATE=1` to record them, and review the diff. */
+/**
+ * Compares whole answers with the transcripts in `testdata/`. Run it with `UPDATE=1` to record them, and
+ * review the diff.
+ */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';

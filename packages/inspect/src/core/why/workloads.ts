@@ -23,7 +23,10 @@ interface Workload extends AnyObject {
   };
 }
 
-/** Returns the facts about a workload whose pod template matches `isWanted`, preferring a workload that has a problem. */
+/**
+ * Returns the facts about a workload whose pod template matches `isWanted`, preferring a workload that has a
+ * problem.
+ */
 export async function workloadWith(
   isWanted: (template: PodTemplateSpec) => boolean,
   look: Lookup,
@@ -44,8 +47,9 @@ export async function workloadWith(
 }
 
 /**
- * Builds an explanation that blames missing pods on the workload that should create them. `lack` is the opening phrase of the explanation,
- * and `problem` is the workload's own problem. Returns undefined unless `facts.awaited` is a workload found by `workloadWith`.
+ * Builds an explanation that blames missing pods on the workload that should create them. `lack` is the
+ * opening phrase of the explanation, and `problem` is the workload's own problem. Returns undefined unless
+ * `facts.awaited` is a workload found by `workloadWith`.
  */
 export function whyWorkloadLacksPods(
   { awaited }: Facts,

@@ -1,4 +1,7 @@
-/** Publishes which CNI plugin the user has installed. kube-proxy reads this to decide whether it enforces NetworkPolicies. */
+/**
+ * Publishes which CNI plugin the user has installed. kube-proxy reads this to decide whether it enforces
+ * NetworkPolicies.
+ */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { Node } from '@kubelab/api';
@@ -33,8 +36,8 @@ export function createPart(
 }
 
 /**
- * Returns the plugin types of the first valid configuration by file name, which is the one that container runtimes use. Multus only
- * delegates to the next configuration, so it is skipped.
+ * Returns the plugin types of the first valid configuration by file name, which is the one that container
+ * runtimes use. Multus only delegates to the next configuration, so it is skipped.
  */
 export async function readCniPlugins(folder: string): Promise<string[]> {
   const names = await namesIn(folder);

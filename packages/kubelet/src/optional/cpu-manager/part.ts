@@ -26,8 +26,8 @@ interface CpuManagerDeps
 }
 
 /**
- * Creates the CPU manager. Throws if the flags or the saved state are invalid for this node. With the `none` policy, this function only
- * performs that validation.
+ * Creates the CPU manager. Throws if the flags or the saved state are invalid for this node. With the `none`
+ * policy, this function only performs that validation.
  */
 export async function createPart(deps: CpuManagerDeps): Promise<OptionalPart> {
   const topology = topologyManagerIn(deps.parts);
@@ -48,7 +48,10 @@ export async function createPart(deps: CpuManagerDeps): Promise<OptionalPart> {
   return cpuManager(deps, topology, assignments, file);
 }
 
-/** Creates the CPU manager for the `static` policy. It registers with the topology manager, which calls it for hints and assignments. */
+/**
+ * Creates the CPU manager for the `static` policy. It registers with the topology manager, which calls it for
+ * hints and assignments.
+ */
 function cpuManager(
   { clock, flags, log, runtime, workers }: CpuManagerDeps,
   topology: TopologyManager,
@@ -127,7 +130,8 @@ function cpuRequest(pod: PodObject, { spec }: PodContainer): CpuRequest {
 }
 
 /**
- * Returns the number of exclusive CPUs for a container: its request if the pod is Guaranteed and the request is an integer, otherwise 0.
+ * Returns the number of exclusive CPUs for a container: its request if the pod is Guaranteed and the request
+ * is an integer, otherwise 0.
  */
 function exclusiveCpus(pod: PodObject, { resources }: ContainerSpec): number {
   if (podQosClass(pod) !== 'Guaranteed') return 0;
@@ -147,7 +151,10 @@ function exclusivePodCpus(pod: PodObject): number {
   return most;
 }
 
-/** Returns the names of the pod's init containers. They exit before the other containers start, so their CPUs and memory can be reused. */
+/**
+ * Returns the names of the pod's init containers. They exit before the other containers start, so their CPUs
+ * and memory can be reused.
+ */
 function runsOnce(pod: PodObject): ReadonlySet<string> {
   return new Set(podContainers(pod).flatMap(({ spec, kind }) => (kind === 'init' ? [spec.name] : [])));
 }

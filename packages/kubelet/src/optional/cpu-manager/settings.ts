@@ -18,8 +18,8 @@ const ALPHA_OPTIONS: ReadonlySet<string> = new Set(['distribute-cpus-across-core
 const MISSING_OPTIONS: ReadonlySet<string> = new Set(['align-by-socket', 'prefer-align-cpus-by-uncorecache']);
 
 /**
- * Returns the options of the `static` policy, or undefined for the `none` policy, under which all containers share all CPUs. Throws if a
- * flag value is unknown.
+ * Returns the options of the `static` policy, or undefined for the `none` policy, under which all containers
+ * share all CPUs. Throws if a flag value is unknown.
  */
 export function staticPolicyOptions(flags: KubeletFlags): CpuPolicyOptions | undefined {
   const policy = choiceOf(flags, 'cpu-manager-policy', ['none', 'static']);
@@ -59,8 +59,8 @@ function cpuPolicyOptions(pairs: readonly string[], features: FeatureGates): Cpu
 }
 
 /**
- * Returns the CPUs that are never assigned exclusively: those in `--reserved-cpus`, or else enough CPUs to cover the node's CPU
- * reservation.
+ * Returns the CPUs that are never assigned exclusively: those in `--reserved-cpus`, or else enough CPUs to
+ * cover the node's CPU reservation.
  */
 export function reservedCpus(
   facts: Pick<NodeFacts, 'size' | 'allocatable' | 'reservedCpus'>,

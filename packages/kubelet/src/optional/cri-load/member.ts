@@ -15,7 +15,10 @@ const flags = {
   },
 } as const;
 
-/** Imports an image archive into a CRI runtime. `kubelab load` runs this on nodes whose runtime has no import tool of its own. */
+/**
+ * Imports an image archive into a CRI runtime. `kubelab load` runs this on nodes whose runtime has no import
+ * tool of its own.
+ */
 export const criLoad: ComponentOptions<typeof flags> = {
   name: 'cri-load',
   summary: 'Loads a "docker save" archive from standard input into a CRI runtime, such as CRI-O.',

@@ -5,8 +5,9 @@ import type { CsiDriver } from './driver.ts';
 type NodeRef = { readonly name: string; readonly uid: string };
 
 /**
- * Creates the CSINode for a registered Node, even if there are no drivers yet. If the CSINode exists, its driver list is left unchanged,
- * because after a kubelet restart the listed drivers still have volumes attached and will register again.
+ * Creates the CSINode for a registered Node, even if there are no drivers yet. If the CSINode exists, its
+ * driver list is left unchanged, because after a kubelet restart the listed drivers still have volumes
+ * attached and will register again.
  */
 export async function ensureCsiNode(
   client: KubeClient,
@@ -17,8 +18,8 @@ export async function ensureCsiNode(
 }
 
 /**
- * Publishes this node's CSI drivers in its CSINode object. The scheduler reads volume limits and topology from that object, and each driver
- * reads its node ID from it.
+ * Publishes this node's CSI drivers in its CSINode object. The scheduler reads volume limits and topology
+ * from that object, and each driver reads its node ID from it.
  */
 export async function writeCsiNode(
   client: KubeClient,

@@ -76,7 +76,10 @@ export function ephemeralRequest(pod: PodObject, { name, csi }: VolumeSpec): Csi
   };
 }
 
-/** Throws unless the driver supports this kind of volume. `modes` is undefined if the driver has no CSIDriver object. */
+/**
+ * Throws unless the driver supports this kind of volume. `modes` is undefined if the driver has no CSIDriver
+ * object.
+ */
 export function checkLifecycleMode(
   { driver, isEphemeral }: CsiRequest,
   modes: readonly string[] | undefined,

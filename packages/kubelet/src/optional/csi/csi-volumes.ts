@@ -47,7 +47,9 @@ interface MountRecord {
   readonly handle: string;
   /** Empty if the driver does not stage volumes. */
   readonly stagingPath: string;
-  /** The path at which the volume is mounted. The default is the `mount` folder next to this record's file. */
+  /**
+   * The path at which the volume is mounted. The default is the `mount` folder next to this record's file.
+   */
   readonly targetPath?: string;
   /** True if the driver's controller attached the volume to this node. */
   readonly isAttached?: boolean;
@@ -78,7 +80,8 @@ const ATTACH_MS = 15_000;
 const ATTACH_POLL_MS = 200;
 
 /**
- * Volumes of CSI drivers. They are attached by the driver's controller, staged once for the node, and published to each pod.
+ * Volumes of CSI drivers. They are attached by the driver's controller, staged once for the node, and
+ * published to each pod.
  * Invariants
  *   CSI-1  a record is written before a volume is published, so that every mount has a record
  *   CSI-2  a volume is unstaged only when no pod of the node uses it any more
@@ -86,18 +89,23 @@ const ATTACH_POLL_MS = 200;
 export class CsiVolumes {
   readonly #options: CsiVolumesOptions;
   /**
-   * The mount points that this process has published. The value is a function that republishes the volume, or undefined if the driver does
-   * not require that.
+   * The mount points that this process has published. The value is a function that republishes the volume, or
+   * undefined if the driver does not require that.
    */
   readonly #published = new Map<string, (() => Promise<void>) | undefined>();
-  /** The operation in progress for each driver and volume handle, so that staging and unstaging never overlap. */
+  /**
+   * The operation in progress for each driver and volume handle, so that staging and unstaging never overlap.
+   */
   readonly #busy = new Map<string, Promise<unknown>>();
 
   constructor(options: CsiVolumesOptions) {
     this.#options = options;
   }
 
-  /** Mounts the volume and returns its path, which is a folder or a device. Called again at every sync of the pod. */
+  /**
+   * Mounts the volume and returns its path, which is a folder or a device. Called again at every sync of the
+   * pod.
+   */
   async setUp(pod: PodObject, request: CsiRequest): Promise<string> {
     const driver = this.#driver(request.driver);
     const folder = join(this.#podFolder(pod.metadata.uid), request.name);
@@ -170,7 +178,10 @@ export class CsiVolumes {
       await takeOwnership(place.targetPath, fsGroup, fsGroupChangePolicy, this.#options.log);
   }
 
-  /** Returns the service account tokens that a driver uses to authenticate as the pod, as JSON keyed by audience. */
+  /**
+   * Returns the service account tokens that a driver uses to authenticate as the pod, as JSON keyed by
+   * audience.
+   */
   async #tokens(pod: PodObject, { tokenRequests = [] }: CSIDriver['spec']): Promise<Record<string, string>> {
     const entries = await Promise.all(
       tokenRequests.map(async ({ audience, expirationSeconds = TOKEN_SECONDS }) => {
@@ -184,7 +195,10 @@ export class CsiVolumes {
     return entries.length === 0 ? {} : { [TOKENS_KEY]: JSON.stringify(Object.fromEntries(entries)) };
   }
 
-  /** Asks the driver to expand a mounted volume. Returns undefined if the driver only expands volumes in its controller. */
+  /**
+   * Asks the driver to expand a mounted volume. Returns undefined if the driver only expands volumes in its
+   * controller.
+   */
   async expand(pod: PodObject, request: CsiRequest, bytes: number): Promise<number | undefined> {
     const driver = this.#driver(request.driver);
     if (!driver.expands) return undefined;
@@ -229,7 +243,9 @@ export class CsiVolumes {
     return [...new Set(names)].toSorted();
   }
 
-  /** Unpublishes all volumes of the pod. Throws if a driver does not respond, which blocks the pod's deletion. */
+  /**
+   * Unpublishes all volumes of the pod. Throws if a driver does not respond, which blocks the pod's deletion.
+   */
   async tearDown(uid: string): Promise<void> {
     const folder = this.#podFolder(uid);
     for (const name of await namesIn(folder)) {
@@ -238,7 +254,8 @@ export class CsiVolumes {
       if (record !== undefined) await this.#inTurn(record, () => this.#release(place, record));
       await removeTree(place);
     }
-    // Remove the folders only if they are empty. If a volume is still mounted inside, its data must not be deleted.
+    // Remove the folders only if they are empty. If a volume is still mounted inside, its data must not be
+    // deleted.
     for (const path of [folder, join(folder, '..'), join(folder, '../..')])
       await rmdir(path).catch(expecting('ENOENT', 'ENOTEMPTY'));
   }
@@ -301,7 +318,10 @@ export class CsiVolumes {
     return (await this.#options.client.get(CSIDriver, { name }).catch(ignoring('NotFound')))?.spec ?? {};
   }
 
-  /** Waits until the driver's controller has attached the volume to this node. Returns the attachment's metadata. */
+  /**
+   * Waits until the driver's controller has attached the volume to this node. Returns the attachment's
+   * metadata.
+   */
   async #attachment({ driver, handle, name: volume }: CsiRequest): Promise<Readonly<Record<string, string>>> {
     const { client, clock, nodeName } = this.#options;
     const name = attachmentName(driver, handle, nodeName);

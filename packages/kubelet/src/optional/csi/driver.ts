@@ -9,7 +9,9 @@ export interface CsiDriver {
   readonly topology: Readonly<Record<string, string>>;
   /** Whether volumes are staged once for the node before they are published to each pod. */
   readonly stages: boolean;
-  /** Whether the driver distinguishes between single-writer and multi-writer access to a volume on one node. */
+  /**
+   * Whether the driver distinguishes between single-writer and multi-writer access to a volume on one node.
+   */
   readonly knowsSingleWriter: boolean;
   /** Whether the driver reports volume usage. */
   readonly hasStats: boolean;

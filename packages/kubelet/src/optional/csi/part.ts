@@ -1,9 +1,9 @@
 /**
- * The kubelet's support for CSI volumes. `driver.ts` talks to a CSI driver, `csi-volumes.ts` stages and publishes pod volumes,
- * and `csi-node.ts` lists this node's drivers in its CSINode.
+ * The kubelet's support for CSI volumes. `driver.ts` talks to a CSI driver, `csi-volumes.ts` stages and
+ * publishes pod volumes, and `csi-node.ts` lists this node's drivers in its CSINode.
  *
- * The rest of the CSI support is in the `optional/csi/` folders of `apiserver`, `scheduler` and `controller-manager`. The API kinds are in
- * `api/src/kinds/storage/`.
+ * The rest of the CSI support is in the `optional/csi/` folders of `apiserver`, `scheduler` and
+ * `controller-manager`. The API kinds are in `api/src/kinds/storage/`.
  */
 import type { NodeObject, PodObject, VolumeSpec } from '../../core/types.ts';
 import { PluginSet } from '../../plugins/plugin-set.ts';
@@ -37,7 +37,8 @@ export function createPart(context: PartContext): OptionalPart {
     try {
       await ensureCsiNode(client, metadata, drivers.list());
     } catch (err) {
-      // Forget the Node's UID, so that `ensureCsiNode` is retried on the next Node update. A heartbeat also counts as an update.
+      // Forget the Node's UID, so that `ensureCsiNode` is retried on the next Node update. A heartbeat also
+      // counts as an update.
       ownerOfCsiNode = undefined;
       log.warn('failed to update the CSINode', { err });
     }

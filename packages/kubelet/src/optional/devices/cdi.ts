@@ -32,8 +32,9 @@ interface CdiSpec {
 }
 
 /**
- * Returns the container edits for Container Device Interface (CDI) devices, given their full names: `vendor.example/class=name`. The
- * kubelet applies the edits itself, because only newer engines support CDI, and each engine has its own option for it.
+ * Returns the container edits for Container Device Interface (CDI) devices, given their full names:
+ * `vendor.example/class=name`. The kubelet applies the edits itself, because only newer engines support CDI,
+ * and each engine has its own option for it.
  */
 export async function cdiEdits(
   names: readonly string[],

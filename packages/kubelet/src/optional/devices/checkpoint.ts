@@ -1,7 +1,10 @@
 import { readState, writeState } from '../../files.ts';
 import { type DeviceGrant, grantCodec } from './messages.ts';
 
-/** The devices of one resource that are assigned to a container, and the container options that the device plugin returned for them. */
+/**
+ * The devices of one resource that are assigned to a container, and the container options that the device
+ * plugin returned for them.
+ */
 export interface Allocation {
   readonly podUid: string;
   readonly container: string;
@@ -11,8 +14,8 @@ export interface Allocation {
 }
 
 /**
- * The device checkpoint file. It uses upstream's format, because some tools read it to show which pod has which device. Upstream's checksum
- * is omitted.
+ * The device checkpoint file. It uses upstream's format, because some tools read it to show which pod has
+ * which device. Upstream's checksum is omitted.
  */
 interface CheckpointFile {
   readonly Data: {

@@ -16,14 +16,17 @@ export interface ClaimManagerOptions extends Pick<KubeletContext, 'client' | 'cl
 /** A claim whose devices are being prepared, or are prepared, on this node. */
 interface PreparedClaim extends ClaimName {
   readonly podUids: readonly string[];
-  /** The prepared devices, keyed by driver name. The value is null while the call to that driver is pending. */
+  /**
+   * The prepared devices, keyed by driver name. The value is null while the call to that driver is pending.
+   */
   readonly drivers: Readonly<Record<string, readonly PreparedDevice[] | null>>;
 }
 
 /**
  * Asks the drivers to prepare the devices that the scheduler has allocated to pods' claims.
  * Invariants
- *   PREPARE-1  a claim is recorded before a driver is asked to prepare it, so nothing stays prepared without a record
+ *   PREPARE-1  a claim is recorded before a driver is asked to prepare it, so nothing stays prepared without
+ *              a record
  *   PREPARE-2  a claim is unprepared only when no pod on the node uses it any more
  */
 export class ClaimManager {
@@ -76,7 +79,10 @@ export class ClaimManager {
     }));
   }
 
-  /** Returns the health of the container's devices. Only covers claims that were prepared or loaded since this kubelet started. */
+  /**
+   * Returns the health of the container's devices. Only covers claims that were prepared or loaded since this
+   * kubelet started.
+   */
   healthOf(pod: PodObject, container: ContainerSpec): readonly ResourceStatus[] {
     return claimUsesOf(pod, container).flatMap((use) => {
       const all = this.#devicesFor(pod, use).map(({ driver, device }) => {
@@ -103,7 +109,10 @@ export class ClaimManager {
     return new Set([...(await this.#load()).values()].flatMap(({ podUids }) => podUids));
   }
 
-  /** Releases a terminated pod's claims. Devices that no other pod uses are unprepared. Throws if a driver fails to do that. */
+  /**
+   * Releases a terminated pod's claims. Devices that no other pod uses are unprepared. Throws if a driver
+   * fails to do that.
+   */
   async release(podUid: string): Promise<void> {
     const state = await this.#load();
     const own = () => [...state.values()].filter(({ podUids }) => podUids.includes(podUid));
@@ -113,7 +122,8 @@ export class ClaimManager {
         const others = claim.podUids.filter((uid) => uid !== podUid);
         if (others.length > 0) state.set(claim.uid, { ...claim, podUids: others });
         else {
-          for (const name of Object.keys(claim.drivers)) await this.#driver(name).unprepare(nameOf(claim)); // PREPARE-2
+          // PREPARE-2
+          for (const name of Object.keys(claim.drivers)) await this.#driver(name).unprepare(nameOf(claim));
           state.delete(claim.uid);
         }
         await this.#save(state);
@@ -139,8 +149,8 @@ export class ClaimManager {
       );
     const before = state.get(uid);
     const drivers = [...new Set((allocation?.devices?.results ?? []).map(({ driver }) => driver))];
-    // Check that all drivers are registered before recording the claim. A recorded claim can only be released through its drivers, so a pod
-    // whose driver is missing would be stuck in Terminating.
+    // Check that all drivers are registered before recording the claim. A recorded claim can only be released
+    // through its drivers, so a pod whose driver is missing would be stuck in Terminating.
     for (const driver of drivers) this.#driver(driver);
     const podUids = [...new Set([...(before?.podUids ?? []), podUid])];
     const answers = new Map(drivers.map((driver) => [driver, before?.drivers[driver] ?? null]));
@@ -188,7 +198,10 @@ function isReady({ drivers }: PreparedClaim): boolean {
   return Object.values(drivers).every((devices) => devices !== null);
 }
 
-/** Reports whether a device was allocated for `request`. A request named `gpu` also matches its subrequests, such as `gpu/big`. */
+/**
+ * Reports whether a device was allocated for `request`. A request named `gpu` also matches its subrequests,
+ * such as `gpu/big`.
+ */
 function isFor(requestNames: readonly string[], request: string): boolean {
   return requestNames.length === 0 || requestNames.some((name) => name.split('/')[0] === request);
 }
@@ -210,7 +223,10 @@ function claimUsesOf(pod: PodObject, { resources }: ContainerSpec): readonly Cla
   });
 }
 
-/** Finds the claim that the scheduler has created for the container's extended resources, such as `example.com/gpu`. */
+/**
+ * Finds the claim that the scheduler has created for the container's extended resources, such as
+ * `example.com/gpu`.
+ */
 function extendedClaimUses({ status }: PodObject, { name }: ContainerSpec): readonly ClaimUse[] {
   const { requestMappings = [], resourceClaimName = '' } = status?.extendedResourceClaimStatus ?? {};
   return requestMappings
@@ -229,8 +245,8 @@ function claimsOf(pod: PodObject): ReadonlySet<string> {
 }
 
 /**
- * Maps each name in the pod's `spec.resourceClaims` to the name of its ResourceClaim. Entries for which no ResourceClaim had to be created
- * are left out.
+ * Maps each name in the pod's `spec.resourceClaims` to the name of its ResourceClaim. Entries for which no
+ * ResourceClaim had to be created are left out.
  */
 function claimNames({ spec, status }: PodObject): ReadonlyMap<string, string> {
   const made = new Map(

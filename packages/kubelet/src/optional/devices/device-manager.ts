@@ -49,7 +49,10 @@ export interface DeviceCount {
 export class DeviceManager {
   readonly #options: DeviceManagerOptions;
   readonly #checkpoint: string;
-  /** The plugin for each resource. The value is undefined after a kubelet restart, until the plugin registers again. */
+  /**
+   * The plugin for each resource. The value is undefined after a kubelet restart, until the plugin registers
+   * again.
+   */
   readonly #plugins = new Map<string, DevicePlugin | undefined>();
   readonly #absences = new Map<string, Timer>();
   /** Free devices are assigned to one pod at a time. */
@@ -72,7 +75,8 @@ export class DeviceManager {
     } catch (error) {
       log.warn('failed to read the device checkpoint', { err: errorMessage(error) });
     }
-    // Remove the old sockets. Plugins watch this folder, and register again when the kubelet creates its new socket.
+    // Remove the old sockets. Plugins watch this folder, and register again when the kubelet creates its new
+    // socket.
     for (const entry of await readdir(folder, { withFileTypes: true }))
       if (entry.isSocket()) await rm(join(folder, entry.name), { force: true });
     const server = new GrpcServer();
@@ -125,7 +129,10 @@ export class DeviceManager {
     return plugins.flatMap((plugin) => [...plugin.healthy].flatMap((id) => plugin.show(id)));
   }
 
-  /** Assigns the requested devices to each container of the pod. If that is impossible, throws and assigns none. */
+  /**
+   * Assigns the requested devices to each container of the pod. If that is impossible, throws and assigns
+   * none.
+   */
   async allocate(pod: PodObject): Promise<void> {
     const demands = deviceDemands(pod, (resource) => this.#plugins.has(resource));
     const isMissing = (demand: DeviceDemand) => this.#find(pod.metadata.uid, demand) === undefined;
@@ -147,7 +154,8 @@ export class DeviceManager {
   }
 
   /**
-   * Tells the device plugins that the container is about to start, and returns the settings that give the container access to its devices.
+   * Tells the device plugins that the container is about to start, and returns the settings that give the
+   * container access to its devices.
    */
   async prepare(pod: PodObject, container: string): Promise<readonly DeviceGrant[]> {
     await this.allocate(pod); // a pod that was admitted before the plugin registered has no devices yet
@@ -186,7 +194,10 @@ export class DeviceManager {
     this.#allocations = [...this.#allocations, { podUid, container, resource, deviceIds, grant }];
   }
 
-  /** Returns the devices that the plugin prefers. Returns undefined if it has no preference, or if its preference cannot be satisfied. */
+  /**
+   * Returns the devices that the plugin prefers. Returns undefined if it has no preference, or if its
+   * preference cannot be satisfied.
+   */
   async #preferred(
     plugin: DevicePlugin,
     free: readonly string[],

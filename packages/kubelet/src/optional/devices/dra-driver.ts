@@ -26,7 +26,10 @@ export interface DraDriver {
   unprepare(claim: ClaimName): Promise<void>;
   /** Returns the device's health, or undefined if the driver has not reported it recently. */
   health(pool: string, device: string): DeviceHealth | undefined;
-  /** Checks whether the driver accepts connections. A driver that was killed leaves its sockets behind, so it still looks registered. */
+  /**
+   * Checks whether the driver accepts connections. A driver that was killed leaves its sockets behind, so it
+   * still looks registered.
+   */
   isReachable(): Promise<boolean>;
   close(): void;
 }

@@ -12,7 +12,10 @@ export interface DeviceHealth {
 }
 
 export const HEALTH_SERVICE = 'v1alpha1.DRAResourceHealth';
-/** A device's health becomes unknown after this long without a report, unless the driver specifies another timeout. */
+/**
+ * A device's health becomes unknown after this long without a report, unless the driver specifies another
+ * timeout.
+ */
 const HEALTH_TIMEOUT_MS = 30_000;
 const RETRY_MS = 5_000;
 const MESSAGE_BYTES_MAX = 1024;
@@ -108,7 +111,10 @@ export class DraHealth {
   }
 }
 
-/** Truncates a message to `MESSAGE_BYTES_MAX`, because the API server rejects a pod status with a longer message. */
+/**
+ * Truncates a message to `MESSAGE_BYTES_MAX`, because the API server rejects a pod status with a longer
+ * message.
+ */
 function truncate(message: string): string {
   if (Buffer.byteLength(message) <= MESSAGE_BYTES_MAX) return message;
   const { read } = new TextEncoder().encodeInto(message, new Uint8Array(MESSAGE_BYTES_MAX - '...'.length));

@@ -7,7 +7,10 @@ export const API_VERSION = 'v1beta1';
 const proto = () => loadProto('device-plugin');
 export const registrationService = () => proto().service('v1beta1.Registration');
 export const pluginService = () => proto().service('v1beta1.DevicePlugin');
-/** Returns the codec for the container options from a device plugin, which the checkpoint stores in encoded form. */
+/**
+ * Returns the codec for the container options from a device plugin, which the checkpoint stores in encoded
+ * form.
+ */
 export const grantCodec = () => proto().message<DeviceGrant>('v1beta1.ContainerAllocateResponse');
 
 export interface PluginOptions {

@@ -1,10 +1,11 @@
 /**
- * Devices for containers. `device-manager.ts` allocates devices from device plugins (`device-plugin.ts`); no component other than the
- * kubelet is involved in this. `claim-manager.ts` asks DRA drivers (`dra-driver.ts`) to prepare the devices of a pod's claims. `cdi.ts`
- * reads what a device adds to a container, and `pod-resources.ts` tells monitoring agents which pod has which device.
+ * Devices for containers. `device-manager.ts` allocates devices from device plugins (`device-plugin.ts`); no
+ * component other than the kubelet is involved in this. `claim-manager.ts` asks DRA drivers (`dra-driver.ts`)
+ * to prepare the devices of a pod's claims. `cdi.ts` reads what a device adds to a container, and
+ * `pod-resources.ts` tells monitoring agents which pod has which device.
  *
- * The rest of the feature is in `optional/devices/` in `apiserver`, `scheduler` and `controller-manager`. The API kinds are in
- * `api/src/kinds/resource/`.
+ * The rest of the feature is in `optional/devices/` in `apiserver`, `scheduler` and `controller-manager`. The
+ * API kinds are in `api/src/kinds/resource/`.
  */
 import { join } from 'node:path';
 import type { PodStatus, ResourceStatus } from '@kubelab/api';

@@ -22,8 +22,8 @@ export const podResourcesService = () => loadProto('pod-resources').service('v1.
 const SOCKET = 'kubelet.sock';
 
 /**
- * Serves the pod resources API, which lists the devices assigned to this node's containers. Any pod that can mount the socket's folder can
- * call this API.
+ * Serves the pod resources API, which lists the devices assigned to this node's containers. Any pod that can
+ * mount the socket's folder can call this API.
  */
 export async function servePodResources(options: PodResourcesOptions, signal: AbortSignal): Promise<void> {
   const { folder, devices, claims, cpus } = options;

@@ -8,8 +8,8 @@ const CHECK_INTERVAL_MS = 5_000;
 const GRACE_PERIOD_MS = 30_000;
 
 /**
- * Deletes a DRA driver's ResourceSlices for this node once the driver no longer runs. Otherwise pods could be scheduled to devices that
- * cannot be prepared.
+ * Deletes a DRA driver's ResourceSlices for this node once the driver no longer runs. Otherwise pods could be
+ * scheduled to devices that cannot be prepared.
  */
 export function deleteStaleSlices(
   { client, clock, log, nodeName }: Pick<KubeletContext, 'client' | 'clock' | 'log' | 'nodeName'>,

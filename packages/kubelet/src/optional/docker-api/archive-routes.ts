@@ -84,7 +84,10 @@ function withFiles(use: (exchange: Exchange, root: string, path: string) => Prom
   };
 }
 
-/** Resolves symlinks as the container would: absolute links start at its root, and no link can escape the root. */
+/**
+ * Resolves symlinks as the container would: absolute links start at its root, and no link can escape the
+ * root.
+ */
 export async function resolveWithin(root: string, path: string): Promise<string> {
   let links = 0;
   let place = '/';

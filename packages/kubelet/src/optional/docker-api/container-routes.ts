@@ -116,7 +116,10 @@ async function endOf(
   return undefined;
 }
 
-/** Stops the container and waits for the kubelet to start a replacement, because CRI can only start a container once. */
+/**
+ * Stops the container and waits for the kubelet to start a replacement, because CRI can only start a
+ * container once.
+ */
 async function restart({ engine, parts, query, signal, reply }: Exchange): Promise<void> {
   const container = await engine.find(parts['id'] ?? '');
   const isSuccessor = (one: Container) => one.id !== container.id && placeOf(one) === placeOf(container);
@@ -134,8 +137,8 @@ async function restart({ engine, parts, query, signal, reply }: Exchange): Promi
 }
 
 /**
- * Returns a key that identifies a container across restarts: its name, such as `k8s_web_web-0_default_<uid>_0`, without the trailing
- * attempt number.
+ * Returns a key that identifies a container across restarts: its name, such as
+ * `k8s_web_web-0_default_<uid>_0`, without the trailing attempt number.
  */
 function placeOf({ name }: Container): string {
   return name.replace(/_\d+$/, '');

@@ -1,4 +1,7 @@
-/** Routes for listing, tagging and removing images, and for transferring them to and from archives and registries. */
+/**
+ * Routes for listing, tagging and removing images, and for transferring them to and from archives and
+ * registries.
+ */
 import type { ServerResponse } from 'node:http';
 import { errorMessage } from '@kubelab/component-base';
 import type { RegistryCredentials } from '../../core/runtime.ts';

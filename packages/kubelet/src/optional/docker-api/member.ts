@@ -20,15 +20,16 @@ const flags = {
   },
   'run-dir': {
     type: 'string',
-    // Use the folder of the runtime's own socket, so that this socket is equally inaccessible to pods that mount the node's folders.
+    // Use the folder of the runtime's own socket, so that this socket is equally inaccessible to pods that
+    // mount the node's folders.
     default: '/run/containerd',
     description: 'the folder in which the API’s socket is created',
   },
 } as const;
 
 /**
- * Serves the Docker Engine API for a node that runs containerd, so that the `docker` client works with it. Prints the path of its socket,
- * and exits when its standard input is closed.
+ * Serves the Docker Engine API for a node that runs containerd, so that the `docker` client works with it.
+ * Prints the path of its socket, and exits when its standard input is closed.
  */
 export const dockerApi: ComponentOptions<typeof flags> = {
   name: 'docker-api',

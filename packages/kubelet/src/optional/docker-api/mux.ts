@@ -3,7 +3,10 @@ import { sinkOf, write } from '../../runtime/sinks.ts';
 
 const HEADER_BYTES = 8;
 
-/** Multiplexes stdout (1) and stderr (2) as Docker does, with a header that has the stream number, three zeroes and the length. */
+/**
+ * Multiplexes stdout (1) and stderr (2) as Docker does, with a header that has the stream number, three
+ * zeroes and the length.
+ */
 export function muxed(target: Writable, stream: 1 | 2): Writable {
   return sinkOf((chunk) => {
     const header = Buffer.alloc(HEADER_BYTES);

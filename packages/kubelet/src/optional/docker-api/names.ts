@@ -1,7 +1,10 @@
 /** Converts between containerd's full image names and Docker's short ones. */
 import { normalizeImage } from '@kubelab/api/image-name';
 
-/** Expands a short name such as `busybox` to `docker.io/library/busybox:latest`. Image IDs are returned unchanged. */
+/**
+ * Expands a short name such as `busybox` to `docker.io/library/busybox:latest`. Image IDs are returned
+ * unchanged.
+ */
 export function fullName(name: string): string {
   return /^sha256:[0-9a-f]{64}$/.test(name) ? name : normalizeImage(name);
 }

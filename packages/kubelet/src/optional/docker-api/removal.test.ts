@@ -35,7 +35,10 @@ const CONTAINERS = [
   container('sandbox', 'exited', true),
 ];
 
-/** Sends a request to a node with these images and containers. Returns the status code, followed by everything that was removed. */
+/**
+ * Sends a request to a node with these images and containers. Returns the status code, followed by everything
+ * that was removed.
+ */
 async function send(t: TestContext, line: string): Promise<(string | number)[]> {
   const removed: string[] = [];
   const remove = async (id: string) => void removed.push(id);

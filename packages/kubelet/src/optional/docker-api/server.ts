@@ -29,7 +29,10 @@ export interface Exchange {
 }
 
 export interface Route {
-  /** A method and path such as `POST /containers/{id}/stop`. A path parameter may contain slashes, as image names do. */
+  /**
+   * A method and path such as `POST /containers/{id}/stop`. A path parameter may contain slashes, as image
+   * names do.
+   */
   readonly on: string;
   readonly handle: (exchange: Exchange) => Promise<void> | void;
 }
@@ -39,7 +42,8 @@ const BODY_BYTES_MAX = 4 * 1024 * 1024;
 /** Serves the routes to `docker` clients. The first matching route handles a request. */
 export function dockerServer(engine: NodeEngine, routes: readonly Route[]): Server {
   const table = routes.map(({ on, handle }) => ({ expression: expressionOf(on), handle }));
-  // Disable the request timeout, because transferring an archive for "docker load" or "docker cp" may take arbitrarily long.
+  // Disable the request timeout, because transferring an archive for "docker load" or "docker cp" may take
+  // arbitrarily long.
   const server = http.createServer(
     { requestTimeout: 0 },
     (request, response) => void answer(request, response),

@@ -146,7 +146,10 @@ async function start(exchange: Exchange, session: Session): Promise<void> {
   socket.end();
 }
 
-/** Returns the container's process spec, overridden with the request's command, user, working directory and environment. */
+/**
+ * Returns the container's process spec, overridden with the request's command, user, working directory and
+ * environment.
+ */
 async function processOf(container: Container, request: Partial<ExecRequest>): Promise<ProcessSpec> {
   const own = container.spec.process;
   if (own === undefined)

@@ -77,7 +77,8 @@ async function stats({ engine, parts, query, signal, stream }: Exchange): Promis
 }
 
 /**
- * Returns the total time of all CPUs (busy plus idle) in nanoseconds, from the first line of /proc/stat. The guest columns are not added.
+ * Returns the total time of all CPUs (busy plus idle) in nanoseconds, from the first line of /proc/stat. The
+ * guest columns are not added.
  */
 function machineTime(text: string): number {
   const [first = ''] = text.split('\n');
@@ -131,8 +132,8 @@ function shownStats(container: Container, now: Sample, before: Sample | undefine
         ? {}
         : {
             usage: counted.memoryBytes,
-            // Docker clients subtract the inactive cache from the usage. Its field name depends on the cgroup version, so both names are
-            // set.
+            // Docker clients subtract the inactive cache from the usage. Its field name depends on the cgroup
+            // version, so both names are set.
             stats: {
               inactive_file: counted.memoryBytes - counted.workingSetBytes,
               total_inactive_file: counted.memoryBytes - counted.workingSetBytes,

@@ -1,7 +1,10 @@
 import { HttpError } from '../../http-error.ts';
 import type { ProcessSpec } from '../../runtime/cri/tasks.ts';
 
-/** Resolves a user such as `postgres`, `1000` or `1000:staff`, given the contents of a container's /etc/passwd and /etc/group. */
+/**
+ * Resolves a user such as `postgres`, `1000` or `1000:staff`, given the contents of a container's /etc/passwd
+ * and /etc/group.
+ */
 export function userOf(wanted: string, passwd: string, group: string): ProcessSpec['user'] {
   const [name = '', groupName] = wanted.split(':');
   const users = rows(passwd);

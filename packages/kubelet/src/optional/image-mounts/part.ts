@@ -1,12 +1,15 @@
 /**
- * Supplies the programs of add-on images. Those images are empty, and the node's own files are mounted into their containers, so that a
- * pod's spec can be the same as on any other cluster.
+ * Supplies the programs of add-on images. Those images are empty, and the node's own files are mounted into
+ * their containers, so that a pod's spec can be the same as on any other cluster.
  */
 import { readFile } from 'node:fs/promises';
 import type { OptionalPart, PartContext } from '../part.ts';
 
 interface ImageMounts {
-  /** If set, only pods in this namespace get the mounts, because other namespaces may be forbidden to use hostPath volumes. */
+  /**
+   * If set, only pods in this namespace get the mounts, because other namespaces may be forbidden to use
+   * hostPath volumes.
+   */
   readonly namespace?: string;
   /** For each image name without its tag, maps a path in the container to a path on the node. */
   readonly mounts: Readonly<Record<string, Readonly<Record<string, string>>>>;

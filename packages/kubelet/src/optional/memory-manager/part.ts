@@ -19,8 +19,8 @@ import {
 } from './core/memory-assignments.ts';
 
 /**
- * Creates the memory manager. Throws if the flags or the saved state are invalid for this node. With the `None` policy, it only checks
- * the saved state.
+ * Creates the memory manager. Throws if the flags or the saved state are invalid for this node. With the
+ * `None` policy, it only checks the saved state.
  */
 export async function createPart({
   facts,
@@ -104,8 +104,8 @@ function numaMemory(
 }
 
 /**
- * Sums the containers' memory limits. Init containers are not counted, because they reuse the memory of the containers that start after
- * them.
+ * Sums the containers' memory limits. Init containers are not counted, because they reuse the memory of the
+ * containers that start after them.
  */
 function memoryRequest(pod: PodObject, name: string, containers: readonly PodContainer[]): MemoryRequest {
   const counted = podQosClass(pod) === 'Guaranteed' ? containers.filter(({ kind }) => kind !== 'init') : [];

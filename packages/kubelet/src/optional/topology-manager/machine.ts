@@ -1,6 +1,6 @@
 /**
- * Maps the CPUs and NUMA nodes of a Kubernetes node to those of the host machine. The Kubernetes node may declare fewer or more CPUs than
- * the machine has.
+ * Maps the CPUs and NUMA nodes of a Kubernetes node to those of the host machine. The Kubernetes node may
+ * declare fewer or more CPUs than the machine has.
  */
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,14 +10,18 @@ import { type Cpu, type CpuTopology, flatTopology } from './core/cpu-topology.ts
 
 export interface NodeCpus {
   readonly topology: CpuTopology;
-  /** Converts the node's CPU IDs to the corresponding CPU IDs of the host machine, and returns them in the kernel's CPU list format. */
+  /**
+   * Converts the node's CPU IDs to the corresponding CPU IDs of the host machine, and returns them in the
+   * kernel's CPU list format.
+   */
   toMachine(cpus: CpuSet): string;
 }
 
 /**
- * Maps a node's CPUs to the machine's. Different nodes get different physical CPUs as long as there are enough. If a node declares more
- * CPUs than the machine has, several of them map to the same physical CPU. A node whose share would lack one of its `reserved` CPUs gets
- * the machine's first CPUs instead, so that a setting such as `--reserved-cpus=0` works on every node.
+ * Maps a node's CPUs to the machine's. Different nodes get different physical CPUs as long as there are
+ * enough. If a node declares more CPUs than the machine has, several of them map to the same physical CPU. A
+ * node whose share would lack one of its `reserved` CPUs gets the machine's first CPUs instead, so that a
+ * setting such as `--reserved-cpus=0` works on every node.
  */
 export function nodeCpus(machine: CpuTopology, count: number, nodeName: string, reserved?: CpuSet): NodeCpus {
   if (count > machine.length) {

@@ -1,6 +1,6 @@
 /**
- * Chooses the NUMA nodes that provide a container's CPUs and memory. The optional parts `cpu-manager` and `memory-manager` depend on this
- * one.
+ * Chooses the NUMA nodes that provide a container's CPUs and memory. The optional parts `cpu-manager` and
+ * `memory-manager` depend on this one.
  */
 import { must } from '@kubelab/component-base';
 import type { Refusal } from '../../core/admission.ts';
@@ -21,8 +21,8 @@ interface HintProvider {
   /** Returns the hints for all of `containers` combined. */
   podHints(pod: PodObject, containers: readonly PodContainer[]): Hints;
   /**
-   * Assigns the resource to a container, preferring the NUMA nodes in `nodes`. Throws if there is not enough of it. May also return a
-   * rejection with a specific reason.
+   * Assigns the resource to a container, preferring the NUMA nodes in `nodes`. Throws if there is not enough
+   * of it. May also return a rejection with a specific reason.
    */
   assign(pod: PodObject, container: PodContainer, nodes: NodeMask | undefined): Refusal | undefined;
   readonly assignments: {
@@ -63,10 +63,12 @@ export class TopologyManager implements OptionalPart {
     this.#workers = workers;
   }
 
-  /** Allocates the exclusive resources of the pod's containers. If the pod is rejected, they are all released. */
+  /**
+   * Allocates the exclusive resources of the pod's containers. If the pod is rejected, they are all released.
+   */
   async admit(pod: PodObject): Promise<Refusal | undefined> {
-    // Release the resources assigned to terminated pods. Also release those of this pod, because the kubelet may have admitted it earlier
-    // and then restarted before starting it.
+    // Release the resources assigned to terminated pods. Also release those of this pod, because the kubelet
+    // may have admitted it earlier and then restarted before starting it.
     for (const podUid of [...this.endedPods(), pod.metadata.uid]) this.#forget(podUid);
     const refusal = this.#assign(pod);
     if (refusal === undefined) await this.#commit();

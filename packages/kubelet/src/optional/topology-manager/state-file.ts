@@ -15,7 +15,10 @@ export class StateFile<State extends PolicyState> {
     this.#manager = manager;
   }
 
-  /** Passes any saved state to `restore`. Throws if it was written with another policy or does not fit the node. */
+  /**
+   * Passes any saved state to `restore`. Throws if it was written with another policy or does not fit the
+   * node.
+   */
   async load(policyName: string, restore?: (state: State) => void): Promise<void> {
     const text = await readState(this.#path);
     if (text === undefined) return;

@@ -1,4 +1,7 @@
-/** Serves a `docker save` archive as a read-only registry on loopback, because pulling is the only way to add an image with CRI. */
+/**
+ * Serves a `docker save` archive as a read-only registry on loopback, because pulling is the only way to add
+ * an image with CRI.
+ */
 import { createHash, hash } from 'node:crypto';
 import { once } from 'node:events';
 import { createReadStream, createWriteStream } from 'node:fs';
@@ -35,7 +38,10 @@ interface ArchivedImage {
 }
 
 export interface ServeOptions {
-  /** The requested image name. If it contains a digest, the archive's first image is also served under this name. */
+  /**
+   * The requested image name. If it contains a digest, the archive's first image is also served under this
+   * name.
+   */
   readonly name: string;
   /** A folder with room for the unpacked archive. */
   readonly scratch: string;
@@ -44,8 +50,8 @@ export interface ServeOptions {
 }
 
 /**
- * Serves the images in the archive from a temporary registry, and calls `pull` with each image's alias. The registry stops when the last
- * call has finished.
+ * Serves the images in the archive from a temporary registry, and calls `pull` with each image's alias. The
+ * registry stops when the last call has finished.
  */
 export async function serveArchive(
   tar: Readable,
@@ -97,7 +103,9 @@ function manifestOf(config: Blob, layers: readonly Blob[]): string {
   });
 }
 
-/** Unpacks the archive into numbered files, so that untrusted entry names are never used as paths on the node. */
+/**
+ * Unpacks the archive into numbered files, so that untrusted entry names are never used as paths on the node.
+ */
 async function unpack(tar: Readable, folder: string) {
   const files = new Map<string, Blob>();
   const links = new Map<string, string>();
@@ -135,8 +143,8 @@ async function unpack(tar: Readable, folder: string) {
 }
 
 /**
- * Listens on the address, and retries while the address is in use. The port acts as a lock, so only one image is loaded at a time, even
- * across processes.
+ * Listens on the address, and retries while the address is in use. The port acts as a lock, so only one image
+ * is loaded at a time, even across processes.
  */
 async function listenWhenFree(server: Server, address: object, clock: ServeOptions['clock']): Promise<void> {
   const untilMs = clock.monotonic() + PORT_WAIT_MS_MAX;

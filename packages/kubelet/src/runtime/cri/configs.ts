@@ -61,7 +61,10 @@ function idMappings(range: IdRange | undefined) {
   return range === undefined ? [] : [{ hostId: range.first, containerId: 0, length: range.count }];
 }
 
-/** Builds a CRI `ImageSpec`. CRI-O requires `userSpecifiedImage`, because it checks that name against its signature policy. */
+/**
+ * Builds a CRI `ImageSpec`. CRI-O requires `userSpecifiedImage`, because it checks that name against its
+ * signature policy.
+ */
 function imageSpec(name: string) {
   return { image: name, userSpecifiedImage: name };
 }
@@ -87,7 +90,8 @@ export function containerMessage(config: ContainerConfig, nodeName: string) {
         readonly: readOnly,
         recursiveReadOnly: recursiveReadOnly !== undefined,
         propagation: PROPAGATION[propagation],
-        // An ID-mapped mount shows the files in the pod's user namespace with the same owners that they have on the node.
+        // An ID-mapped mount shows the files in the pod's user namespace with the same owners that they have
+        // on the node.
         uidMappings: ids,
         gidMappings: ids,
         ...(image === undefined ? {} : { image: imageSpec(image.name), imageSubPath: image.subPath }),

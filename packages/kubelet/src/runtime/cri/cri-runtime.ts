@@ -50,7 +50,8 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
   const dialect = async () => ((await client.name()) === CONTAINERD ? extended : plain);
 
   return {
-    // The kubelet calls `version` before it handles any pod, so the runtime's name is known by the time this is read.
+    // The kubelet calls `version` before it handles any pod, so the runtime's name is known by the time this
+    // is read.
     get scheme() {
       return client.runtimeName ?? CONTAINERD;
     },

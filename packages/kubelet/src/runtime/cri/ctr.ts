@@ -29,8 +29,9 @@ export class Ctr {
   }
 
   /**
-   * Returns the leading arguments of a `ctr images` command, with `--local` if ctr supports it. Without that flag, ctr 2.0 and later
-   * delegates the work to containerd and prints progress. ctr 1.6 does not have the flag.
+   * Returns the leading arguments of a `ctr images` command, with `--local` if ctr supports it. Without that
+   * flag, ctr 2.0 and later delegates the work to containerd and prints progress. ctr 1.6 does not have the
+   * flag.
    */
   async #images(verb: 'import' | 'export' | 'tag' | 'push'): Promise<string[]> {
     const flags =
@@ -108,7 +109,10 @@ export class Ctr {
     await this.#run([...push, '--hosts-dir', hosts.path, name]);
   }
 
-  /** Writes an archive like `docker save`. `begin` returns the destination, and is only called if there is something to write. */
+  /**
+   * Writes an archive like `docker save`. `begin` returns the destination, and is only called if there is
+   * something to write.
+   */
   async save(names: readonly string[], begin: () => Writable): Promise<void> {
     const exporting = await this.#images('export');
     const child = this.#spawn([...exporting, '--platform', `linux/${ARCH}`, '-', ...names]);

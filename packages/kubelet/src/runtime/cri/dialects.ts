@@ -1,4 +1,7 @@
-/** Operations that use containerd's own interfaces where those are faster or more complete than CRI. Other runtimes use only CRI. */
+/**
+ * Operations that use containerd's own interfaces where those are faster or more complete than CRI. Other
+ * runtimes use only CRI.
+ */
 import { dirname } from 'node:path';
 import { type Clock, errorMessage } from '@kubelab/component-base';
 import { type Runtime, RuntimeError } from '../../core/runtime.ts';
@@ -57,7 +60,8 @@ export function containerd({ options, client, inventory }: DialectContext, plain
   };
   return {
     ...criImages(client, ctr, clock),
-    // Bypass CRI if there is no TTY. A CRI exec can hang containerd 1.6 if the command exits without reading a large input.
+    // Bypass CRI if there is no TTY. A CRI exec can hang containerd 1.6 if the command exits without reading
+    // a large input.
     async exec(id, args, tty, io) {
       if (tty) return plain.exec(id, args, tty, io);
       type Info = { runtimeSpec?: { process?: ProcessSpec } };

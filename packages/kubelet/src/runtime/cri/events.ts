@@ -28,16 +28,16 @@ export interface EventSource {
   /** Whether the runtime still shows the container or sandbox as running. */
   readonly isRunning?: (id: string) => Promise<boolean>;
   /**
-   * A map that is filled with the pid of each running container and sandbox. It saves asking CRI, which only returns a pid together with
-   * the whole container spec.
+   * A map that is filled with the pid of each running container and sandbox. It saves asking CRI, which only
+   * returns a pid together with the whole container spec.
    */
   readonly pids?: Map<string, number>;
   readonly listStates: () => Promise<readonly StateEntry[]>;
 }
 
 /**
- * Watches containerd's events. If the runtime has no event service, polls the container states every second instead. Resolves when the
- * connection ends.
+ * Watches containerd's events. If the runtime has no event service, polls the container states every second
+ * instead. Resolves when the connection ends.
  */
 export async function watchEvents(
   source: EventSource,
@@ -103,8 +103,8 @@ async function followEvents(
 }
 
 /**
- * Waits until containerd lists the container as exited. This is needed because containerd sends the exit event before it updates the
- * container's state.
+ * Waits until containerd lists the container as exited. This is needed because containerd sends the exit
+ * event before it updates the container's state.
  */
 async function recorded({ clock, isRunning }: EventSource, id: string): Promise<void> {
   const sinceMs = clock.monotonic();

@@ -65,8 +65,8 @@ function commonCalls(client: CriClient) {
 }
 
 /**
- * Image operations for a runtime that supports only CRI. An archive is loaded by serving its images from a temporary registry, from which
- * the runtime pulls them under alias names.
+ * Image operations for a runtime that supports only CRI. An archive is loaded by serving its images from a
+ * temporary registry, from which the runtime pulls them under alias names.
  */
 export function pulledImages(client: CriClient, scratch: string, clock: Clock): CriImages {
   const common = commonCalls(client);
@@ -79,12 +79,14 @@ export function pulledImages(client: CriClient, scratch: string, clock: Clock): 
       return found === null ? undefined : imageInfo(found);
     },
     async pullImage(name, auth) {
-      // Reject names with the alias prefix, which is reserved for images loaded from archives. Otherwise a host-network pod could serve its
-      // own images on the archive registry's port and replace another pod's image.
+      // Reject names with the alias prefix, which is reserved for images loaded from archives. Otherwise a
+      // host-network pod could serve its own images on the archive registry's port and replace another pod's
+      // image.
       if (name.startsWith(ALIAS_PREFIX))
         throw new RuntimeError('refused', `${ALIAS_PREFIX} is reserved for loaded images`);
       await common.pullImage(name, auth);
-      // Remove any image of this name that was loaded from an archive, because it would take precedence over the pulled one.
+      // Remove any image of this name that was loaded from an archive, because it would take precedence over
+      // the pulled one.
       if ((await findImage(client, aliasOf(name))) !== null)
         await common.removeImage(aliasOf(name)).catch((error: unknown) => {
           // The runtime may refuse to remove an image that is in use.
@@ -104,7 +106,10 @@ export function pulledImages(client: CriClient, scratch: string, clock: Clock): 
   return images;
 }
 
-/** Creates the image operations for containerd. CRI can only pull images, so archives are read and written with `ctr`. */
+/**
+ * Creates the image operations for containerd. CRI can only pull images, so archives are read and written
+ * with `ctr`.
+ */
 export function criImages(client: CriClient, ctr: Ctr, clock: Clock): CriImages {
   const find = (name: string) => findImage(client, name);
   const images: CriImages = {
@@ -139,7 +144,10 @@ export function criImages(client: CriClient, ctr: Ctr, clock: Clock): CriImages 
   };
   return images;
 
-  /** Waits until CRI lists the image. An image that `ctr` has imported only becomes visible to CRI after a short delay. */
+  /**
+   * Waits until CRI lists the image. An image that `ctr` has imported only becomes visible to CRI after a
+   * short delay.
+   */
   async function appears(name: string, id?: string): Promise<void> {
     for (let tries = 0; tries < 40; tries++) {
       const found = await images.imageStatus(name);

@@ -13,16 +13,21 @@ import type { CriClient } from './client.ts';
 import { CONTAINER_STATE, type ListedContainer, SANDBOX_READY } from './messages.ts';
 import { containerRecord, sandboxRecord } from './records.ts';
 
-/** Lists this node's sandboxes and containers, and caches what CRI does not report about them or only reports slowly. */
+/**
+ * Lists this node's sandboxes and containers, and caches what CRI does not report about them or only reports
+ * slowly.
+ */
 export class Inventory {
   readonly podUids = new Map<string, string>();
-  /** The sandbox of each container that this kubelet created. A container's status does not name its sandbox. */
+  /**
+   * The sandbox of each container that this kubelet created. A container's status does not name its sandbox.
+   */
   readonly sandboxOf = new Map<string, string>();
   /** The host names of sandboxes, from which containers get the variable HOSTNAME. */
   readonly hostnames = new Map<string, string>();
   /**
-   * The current resources of resized containers. They are tracked here because the runtime reports only a container's initial resources.
-   * After a kubelet restart, the resize is applied again.
+   * The current resources of resized containers. They are tracked here because the runtime reports only a
+   * container's initial resources. After a kubelet restart, the resize is applied again.
    */
   readonly updatedResources = new Map<string, AppliedResources>();
   /** The pids of containers and sandboxes, for reading their cgroup statistics. */
@@ -79,8 +84,8 @@ export class Inventory {
   }
 
   async podUidOf(id: string, eventType: RuntimeEvent['type']): Promise<string | undefined> {
-    // If a `started` event has an unknown ID, do not search for it. It belongs to a sandbox that is still being created, or to a container
-    // that this kubelet does not manage.
+    // If a `started` event has an unknown ID, do not search for it. It belongs to a sandbox that is still
+    // being created, or to a container that this kubelet does not manage.
     if (this.podUids.has(id) || eventType === 'started') return this.podUids.get(id);
     return (await this.listStates()).find((entry) => entry.id === id)?.podUid;
   }

@@ -110,8 +110,8 @@ describe('logs on disk', () => {
     await eventually('the first line', () => text() === 'one\n');
     await appendFile(path, line(2, 'two'));
     await eventually('the second line', () => text() === 'one\ntwo\n');
-    // Simulate two rotations in quick succession. The runtime appends to the old file once more after the rename. The new file is already
-    // longer than the old one when the reader first sees it.
+    // Simulate two rotations in quick succession. The runtime appends to the old file once more after the
+    // rename. The new file is already longer than the old one when the reader first sees it.
     await rename(path, `${path}.20260101-000002`);
     await appendFile(`${path}.20260101-000002`, line(3, '3'));
     await writeFile(path, line(4, '4'.repeat(500)));

@@ -22,7 +22,10 @@ export interface LogFormat {
   readonly isOldestFirst: boolean;
 }
 
-/** The CRI log format. Each line is `<time> <stdout|stderr> <F|P> <text>`, where F marks a full line and P a partial one. */
+/**
+ * The CRI log format. Each line is `<time> <stdout|stderr> <F|P> <text>`, where F marks a full line and P a
+ * partial one.
+ */
 export const CRI_LOGS: LogFormat = { parse: parseLogLine, isOldestFirst: true };
 
 export function parseLogLine(line: Buffer): LogEntry | undefined {
@@ -53,7 +56,10 @@ export interface ReadLogOptions extends LogOptions {
   isRunning(): Promise<boolean>;
 }
 
-/** How long to wait after a rotation, because the runtime keeps writing to the old file while it opens the new one. */
+/**
+ * How long to wait after a rotation, because the runtime keeps writing to the old file while it opens the new
+ * one.
+ */
 const REOPEN_MS = 100;
 
 /** One file of a rotated log. It stays open, so nothing is lost if it is renamed or deleted. */
@@ -66,7 +72,10 @@ interface LogPart {
   end?: number;
 }
 
-/** Writes a container's log to `out`, starting with the rotated files. Can also follow the log while the container runs. */
+/**
+ * Writes a container's log to `out`, starting with the rotated files. Can also follow the log while the
+ * container runs.
+ */
 export async function readLog(
   path: string,
   options: ReadLogOptions,
@@ -101,7 +110,8 @@ export async function readLog(
   try {
     if (options.tailLines !== undefined) {
       const ends = await skipToTail(parts, options.tailLines, format);
-      // Without `follow`, stop at the current end of the log. Reading lines that are written later would return more lines than requested.
+      // Without `follow`, stop at the current end of the log. Reading lines that are written later would
+      // return more lines than requested.
       if (!options.follow) for (const [i, part] of parts.entries()) part.end = ends[i] ?? 0;
     }
     while (!signal.aborted) {
@@ -135,7 +145,10 @@ function isWithin(time: number, { sinceMs = -Infinity, untilMs = Infinity }: Log
   return time >= sinceMs && time <= untilMs;
 }
 
-/** Lists the log's files, oldest first: uncompressed rotated files such as `0.log.20260101-120000`, and then the current file. */
+/**
+ * Lists the log's files, oldest first: uncompressed rotated files such as `0.log.20260101-120000`, and then
+ * the current file.
+ */
 export async function logFiles(path: string, { isOldestFirst }: LogFormat): Promise<string[]> {
   const names = await namesIn(dirname(path));
   const own = `${basename(path)}.`;
@@ -174,7 +187,8 @@ async function inodeOf(path: string): Promise<number | undefined> {
 /** Opens the log files that are newer than `last`. If `last` was deleted, all remaining files are newer. */
 async function newerParts(path: string, last: LogPart | undefined, format: LogFormat): Promise<LogPart[]> {
   const present = await inodeOf(path);
-  // Return nothing if no new log file exists yet. In the middle of a rotation, the runtime is still writing to the old file.
+  // Return nothing if no new log file exists yet. In the middle of a rotation, the runtime is still writing
+  // to the old file.
   if (present === undefined || present === last?.inode) return [];
   const parts = await openParts(path, format);
   const known = parts.findIndex(({ inode }) => inode === last?.inode) + 1;
@@ -214,8 +228,8 @@ async function readPart(
 }
 
 /**
- * Sets each file's offset so that only the last `count` lines of the log are read. Returns, for each file, the offset at which its last
- * line ends.
+ * Sets each file's offset so that only the last `count` lines of the log are read. Returns, for each file,
+ * the offset at which its last line ends.
  */
 async function skipToTail(parts: readonly LogPart[], count: number, format: LogFormat): Promise<number[]> {
   const ends: number[] = [];

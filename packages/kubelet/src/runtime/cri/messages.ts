@@ -1,6 +1,6 @@
 /**
- * The CRI message fields that the kubelet uses. A 64-bit integer is decoded as a number unless that would lose precision, and an absent
- * nested message is null.
+ * The CRI message fields that the kubelet uses. A 64-bit integer is decoded as a number unless that would
+ * lose precision, and an absent nested message is null.
  */
 export type Int64 = number | bigint;
 

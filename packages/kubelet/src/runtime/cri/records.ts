@@ -76,7 +76,10 @@ export function containerRecord(status: ContainerStatus, sandboxId: string): Con
   };
 }
 
-/** Reports whether the container was created with a terminal. CRI does not report this, so it is read from an annotation. */
+/**
+ * Reports whether the container was created with a terminal. CRI does not report this, so it is read from an
+ * annotation.
+ */
 export function hasTerminal({ annotations }: ContainerStatus): boolean {
   return annotations[TERMINAL_ANNOTATION] === 'true';
 }
@@ -96,7 +99,10 @@ export function imageInfo(image: Image): ImageInfo {
   };
 }
 
-/** A runtime that does not report a feature, such as containerd 1.x, would silently ignore the corresponding CRI fields. */
+/**
+ * A runtime that does not report a feature, such as containerd 1.x, would silently ignore the corresponding
+ * CRI fields.
+ */
 export function engineFeatures({ runtimeHandlers, features }: StatusResponse): EngineFeatures {
   const handlers = new Map(
     runtimeHandlers.map(({ name, features: own }) => [

@@ -1,4 +1,7 @@
-/** Connects to the runtime's streaming server for exec, attach and port-forward. It uses SPDY, which can signal the end of stdin. */
+/**
+ * Connects to the runtime's streaming server for exec, attach and port-forward. It uses SPDY, which can
+ * signal the end of stdin.
+ */
 import type { Socket } from 'node:net';
 import { Duplex, type Readable, type Writable } from 'node:stream';
 import { finished } from 'node:stream/promises';
@@ -12,7 +15,10 @@ import {
 } from '@kubelab/streams';
 import { RuntimeError, type StreamIo } from '../../core/runtime.ts';
 
-/** Returns the stream fields of an Exec or Attach request. The runtime waits until `pipeSession` has opened exactly these streams. */
+/**
+ * Returns the stream fields of an Exec or Attach request. The runtime waits until `pipeSession` has opened
+ * exactly these streams.
+ */
 export function streamsOf({ stdin, stdout, stderr }: StreamIo, tty: boolean) {
   return {
     tty,
@@ -54,8 +60,9 @@ export async function pipeSession(url: string, io: StreamIo, tty: boolean): Prom
 }
 
 /**
- * Opens a connection to a port of the pod. The runtime reports a failed connection on a separate error stream, and only after the data
- * stream has ended. The returned stream therefore stays open until the error stream has been read.
+ * Opens a connection to a port of the pod. The runtime reports a failed connection on a separate error
+ * stream, and only after the data stream has ended. The returned stream therefore stays open until the error
+ * stream has been read.
  */
 export async function forwardPort(url: string, port: number): Promise<Duplex> {
   const { socket, head } = await upgrade(url, PORT_FORWARD_PROTOCOL);
@@ -79,7 +86,8 @@ export async function forwardPort(url: string, port: number): Promise<Duplex> {
 }
 
 /**
- * Reads the text from an error stream. Go servers may reset the stream instead of ending it, so the text is also returned after a reset.
+ * Reads the text from an error stream. Go servers may reset the stream instead of ending it, so the text is
+ * also returned after a reset.
  */
 function messageOf(stream: Duplex): Promise<string> {
   let text = '';
@@ -90,7 +98,10 @@ function messageOf(stream: Duplex): Promise<string> {
   return new Promise((resolve) => stream.once('close', () => resolve(text)));
 }
 
-/** Pipes `source` to `sink`, and resolves when everything has been read. A slow reader applies backpressure to the container. */
+/**
+ * Pipes `source` to `sink`, and resolves when everything has been read. A slow reader applies backpressure to
+ * the container.
+ */
 function forward(source: Readable, sink: Writable): Promise<void> {
   source.pipe(sink, { end: false });
   return new Promise((resolve) => source.once('close', resolve));

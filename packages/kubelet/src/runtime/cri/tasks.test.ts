@@ -10,7 +10,10 @@ import { Tasks } from './tasks.ts';
 
 const skip = process.platform !== 'linux' && 'needs the named pipes of Linux';
 
-/** Runs an exec against a stand-in for containerd, whose script gets the stdin pipe as $0. Returns what it printed. */
+/**
+ * Runs an exec against a stand-in for containerd, whose script gets the stdin pipe as $0. Returns what it
+ * printed.
+ */
 async function execWith(t: TestContext, script: string, input: string) {
   const folder = await mkdtemp(join(tmpdir(), 'kubelab-tasks-'));
   t.after(() => rm(folder, { recursive: true }));

@@ -1,6 +1,6 @@
 /**
- * Runs commands in containers and sends signals through containerd's own API. CRI is not used, because it has fewer options for running
- * commands and cannot send signals.
+ * Runs commands in containers and sends signals through containerd's own API. CRI is not used, because it has
+ * fewer options for running commands and cannot send signals.
  */
 import { execFile } from 'node:child_process';
 import { closeSync, constants, openSync } from 'node:fs';
@@ -26,7 +26,10 @@ const OUTPUT_GRACE_MS = 2000;
 const READER_POLL_MS = 5;
 const PROCESS_TYPE = 'types.containerd.io/opencontainers/runtime-spec/1/Process';
 
-/** The `process` section of an OCI runtime specification. Fields that are not listed here are passed on unchanged. */
+/**
+ * The `process` section of an OCI runtime specification. Fields that are not listed here are passed on
+ * unchanged.
+ */
 export interface ProcessSpec {
   readonly args: readonly string[];
   readonly env?: readonly string[];
@@ -59,8 +62,8 @@ export class Tasks {
   }
 
   /**
-   * Runs a command in the container, and resolves with its exit code. The named pipes for the command's standard streams are created under
-   * `folder`.
+   * Runs a command in the container, and resolves with its exit code. The named pipes for the command's
+   * standard streams are created under `folder`.
    */
   async exec(containerId: string, spec: ProcessSpec, io: StreamIo, folder: string): Promise<number> {
     const pipes = await mkdtemp(join(folder, 'exec-'));
@@ -102,8 +105,8 @@ export class Tasks {
           this.#call<{ exitStatus: number }>('Wait', place).finally(() => done.abort()),
           io.stdin && this.#sendInput(place, io.stdin, stdin, done.signal),
         ]);
-        // Wait only briefly for the pipes to close, because a background process may keep them open. Wait longer if a slow client is still
-        // reading.
+        // Wait only briefly for the pipes to close, because a background process may keep them open. Wait
+        // longer if a slow client is still reading.
         const ended = Promise.all(ends).then(() => true);
         const isWaiting = () => outputs.some(({ socket }) => socket.readable && socket.isPaused());
         while (!(await Promise.race([ended, delay(OUTPUT_GRACE_MS, false, { ref: false })])))
@@ -147,7 +150,10 @@ interface Output {
   readonly closeWriter: () => void;
 }
 
-/** Opens a named pipe for reading. Also holds a write end open, because the pipe would reach EOF immediately without a writer. */
+/**
+ * Opens a named pipe for reading. Also holds a write end open, because the pipe would reach EOF immediately
+ * without a writer.
+ */
 function outputOf(path: string): Output {
   const reader = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   let writer: number | undefined = openSync(path, constants.O_WRONLY | constants.O_NONBLOCK);
@@ -161,9 +167,9 @@ function outputOf(path: string): Output {
 }
 
 /**
- * Opens a named pipe for writing as soon as it has a reader, and closes it at `done`. containerd opens its end
- * in the background, sometimes after `Start` has returned. If this end were already closed by then, the kernel
- * would have dropped the input, and the command would wait for it forever.
+ * Opens a named pipe for writing as soon as it has a reader, and closes it at `done`. containerd opens its
+ * end in the background, sometimes after `Start` has returned. If this end were already closed by then, the
+ * kernel would have dropped the input, and the command would wait for it forever.
  */
 async function inputOf(path: string, done: AbortSignal): Promise<Socket | undefined> {
   while (!done.aborted) {

@@ -6,25 +6,32 @@ export const UNIFIED = '';
 
 interface Mount {
   readonly controllers: readonly string[];
-  /** The cgroup that is mounted at `folder`. In a container without a cgroup namespace, this is the container's own cgroup. */
+  /**
+   * The cgroup that is mounted at `folder`. In a container without a cgroup namespace, this is the
+   * container's own cgroup.
+   */
   readonly top: string;
   readonly folder: string;
 }
 
-/** Caches the cgroup mounts, which never change. Rereading the mount table would be slow, because it grows with every pod. */
+/**
+ * Caches the cgroup mounts, which never change. Rereading the mount table would be slow, because it grows
+ * with every pod.
+ */
 const mountsByRoot = new Map<string, readonly Mount[]>();
 
 /**
- * Returns the folders of a process's cgroups, keyed by controller. `membership` contains lines such as `4:memory:/docker/abc`. Hierarchies
- * in which the cgroup is not visible to this process are omitted.
+ * Returns the folders of a process's cgroups, keyed by controller. `membership` contains lines such as
+ * `4:memory:/docker/abc`. Hierarchies in which the cgroup is not visible to this process are omitted.
  */
 export async function cgroupFolders(membership: string, root: string): Promise<Map<string, string>> {
   const mounts = mountsByRoot.get(root) ?? cgroupMounts(await readFile(join(root, MOUNT_TABLE), 'utf8'));
   mountsByRoot.set(root, mounts);
   const folders = new Map<string, string>();
   for (const [, names = '', path = ''] of membership.matchAll(/^\d+:([^:\n]*):(.+)$/gm)) {
-    // Derive the node's cgroup path by removing a suffix from the kubelet's cgroup path. With systemd, the suffix is the kubelet's unit.
-    // With cgroup v2, it is `/init`, the leaf cgroup in which the kubelet runs alongside the containers' cgroups.
+    // Derive the node's cgroup path by removing a suffix from the kubelet's cgroup path. With systemd, the
+    // suffix is the kubelet's unit. With cgroup v2, it is `/init`, the leaf cgroup in which the kubelet runs
+    // alongside the containers' cgroups.
     const own = path.replace(/\/system\.slice(\/kubelet\.service)?$/, '');
     const cgroup = names === UNIFIED ? own.replace(/\/init$/, '') : own;
     for (const name of names.split(',')) {

@@ -12,9 +12,9 @@ type Counted = Omit<ContainerStats, 'network'>;
 const NANOSECONDS_A_TICK = 10_000_000;
 
 /**
- * Reads the kernel's counters for a process's cgroup and its descendants. Asking the container engine instead would take a second per
- * container. Returns undefined if the process has exited or no longer belongs to the container. `root` is the folder that contains `proc`
- * and `sys`.
+ * Reads the kernel's counters for a process's cgroup and its descendants. Asking the container engine instead
+ * would take a second per container. Returns undefined if the process has exited or no longer belongs to the
+ * container. `root` is the folder that contains `proc` and `sys`.
  */
 export async function cgroupStats(
   pid: number,
@@ -22,8 +22,8 @@ export async function cgroupStats(
   containerId = '',
   root = '/',
 ): Promise<ContainerStats | undefined> {
-  // Read this file asynchronously, because the read may block on a kernel lock that is held while a container starts. The counter files
-  // below are read synchronously, which is much cheaper.
+  // Read this file asynchronously, because the read may block on a kernel lock that is held while a container
+  // starts. The counter files below are read synchronously, which is much cheaper.
   const membership = await readFile(join(root, `proc/${pid}/cgroup`), 'utf8').catch(
     expecting('ENOENT', 'ESRCH', 'ENODEV'),
   );

@@ -1,6 +1,6 @@
 /**
- * Runs inside a pod's network namespace as long as the kubelet needs connections there. It opens sockets and passes them to the kubelet
- * without reading from them.
+ * Runs inside a pod's network namespace as long as the kubelet needs connections there. It opens sockets and
+ * passes them to the kubelet without reading from them.
  */
 import { connectToLocalhost } from './localhost.ts';
 

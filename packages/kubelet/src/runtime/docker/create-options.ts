@@ -12,8 +12,8 @@ import type { LogLimits } from '../log-limits.ts';
 import { protectedPaths } from '../protected-paths.ts';
 
 /**
- * The pause container needs only the minimum CPU shares, because it sleeps nearly all the time. It also uses hardly any memory, so the OOM
- * killer is unlikely to pick it first.
+ * The pause container needs only the minimum CPU shares, because it sleeps nearly all the time. It also uses
+ * hardly any memory, so the OOM killer is unlikely to pick it first.
  */
 const PAUSE_CPU_SHARES = 2;
 
@@ -21,7 +21,10 @@ export function sandboxOptions(
   config: PodSandboxConfig,
   image: string,
   node: string,
-  /** The lowest OOM score that the node may set. On a rootless node, it may be above the engine's default of 0. */
+  /**
+   * The lowest OOM score that the node may set. On a rootless node, it may be above the engine's default
+   * of 0.
+   */
   oomScoreMin = 0,
 ): ContainerCreateOptions {
   const { pod, namespaces, dns } = config;
@@ -60,7 +63,10 @@ export function containerOptions(
   sandboxId: string,
   config: ContainerConfig,
   node: string,
-  /** Additional settings: the content of a custom seccomp profile, whether the engine uses SELinux labels, and log limits. */
+  /**
+   * Additional settings: the content of a custom seccomp profile, whether the engine uses SELinux labels, and
+   * log limits.
+   */
   settings: EngineSettings = {},
 ): ContainerCreateOptions {
   const { pod, security } = config;
@@ -116,8 +122,8 @@ function hostConfig(
     })),
     ...(Object.keys(config.annotations ?? {}).length === 0 ? {} : { Annotations: config.annotations }),
     ...(resources.cpuShares === undefined ? {} : { CpuShares: resources.cpuShares }),
-    // Set the CPU limit with `CpuPeriod` and `CpuQuota`, because Docker rejects a `NanoCpus` value that exceeds the machine's number of
-    // cores.
+    // Set the CPU limit with `CpuPeriod` and `CpuQuota`, because Docker rejects a `NanoCpus` value that
+    // exceeds the machine's number of cores.
     ...(resources.cpuQuotaUs === undefined
       ? {}
       : { CpuPeriod: CPU_PERIOD_US, CpuQuota: resources.cpuQuotaUs }),
@@ -138,7 +144,8 @@ function hostConfig(
     SecurityOpt: [
       ...(security.noNewPrivileges ? ['no-new-privileges'] : []),
       ...seccompOption(security.seccomp, profile),
-      // Disable SELinux labeling, because volume files lack the labels that a confined container would need to read them.
+      // Disable SELinux labeling, because volume files lack the labels that a confined container would need
+      // to read them.
       ...(hasSelinux === true && !securityModules.some((option) => option.startsWith('label='))
         ? ['label=disable']
         : []),
@@ -165,8 +172,8 @@ function mountOption(mount: Mount) {
 }
 
 /**
- * Returns the options that control whether a read-only mount is recursive. Docker 25 and later make it recursive by default, and earlier
- * versions ignore these fields.
+ * Returns the options that control whether a read-only mount is recursive. Docker 25 and later make it
+ * recursive by default, and earlier versions ignore these fields.
  */
 function recursionOption({ recursiveReadOnly }: Mount): object {
   if (recursiveReadOnly === undefined) return { ReadOnlyNonRecursive: true };

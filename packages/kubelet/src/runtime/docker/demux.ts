@@ -8,13 +8,16 @@ const NEWLINE = 10;
 const TIMESTAMP_BYTES = 31;
 
 export interface DemuxOptions {
-  /** Each chunk of Docker's log starts with a timestamp. If a long line spans several chunks, only the first timestamp is kept. */
+  /**
+   * Each chunk of Docker's log starts with a timestamp. If a long line spans several chunks, only the first
+   * timestamp is kept.
+   */
   readonly hasTimestamps?: boolean;
 }
 
 /**
- * Splits the engine's multiplexed output into stdout and stderr. Each piece has a header of 8 bytes (stream, three zeroes, length). A slow
- * sink slows the source down.
+ * Splits the engine's multiplexed output into stdout and stderr. Each piece has a header of 8 bytes (stream,
+ * three zeroes, length). A slow sink slows the source down.
  */
 export function demuxer(
   stdout: Writable | undefined,

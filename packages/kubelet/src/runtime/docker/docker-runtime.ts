@@ -68,13 +68,19 @@ const HTTP_CONFLICT = 409;
 /** Timeout for stopping a pause container, which ends immediately. */
 const PAUSE_STOP_SECONDS = 2;
 
-/** Runs containers with a Docker engine. A pod consists of a pause container, whose namespaces the others join. */
+/**
+ * Runs containers with a Docker engine. A pod consists of a pause container, whose namespaces the others
+ * join.
+ */
 export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runtime> {
   const { nodeName, clock, families = () => ['IPv4'] as const } = options;
   const engine = await connectEngine(options.endpoint);
   const ours = `${LABEL.node}=${nodeName}`;
   const ports = new PodPorts((id) => sandboxPlace(engine, id), clock);
-  /** Caches the pids of containers, because asking the engine for a pid takes longer than reading the container's counters. */
+  /**
+   * Caches the pids of containers, because asking the engine for a pid takes longer than reading the
+   * container's counters.
+   */
   const pids = new Map<string, number>();
   const pauseImage = onceWithRetry(() => ensurePauseImage(engine));
   const oomScoreMin = await lowestOomScore();
@@ -212,8 +218,8 @@ async function diskUsageOf(engine: Engine, id: string): Promise<ContainerDiskUsa
 }
 
 /**
- * Detects the engine's security features. Docker uses user namespaces either for all containers or for none. SELinux support follows
- * Docker's documentation, and has not been tested on a machine with SELinux.
+ * Detects the engine's security features. Docker uses user namespaces either for all containers or for none.
+ * SELinux support follows Docker's documentation, and has not been tested on a machine with SELinux.
  */
 async function featuresOf(engine: Engine): Promise<EngineFeatures> {
   const info = (await call(engine.info())) as EngineInfo;
@@ -221,7 +227,8 @@ async function featuresOf(engine: Engine): Promise<EngineFeatures> {
   const has = (name: string) => SecurityOptions.some((option) => option.includes(`name=${name}`));
   const handler = (name: string) => ({
     userNamespaces: has('userns'),
-    // Docker 25 and later report the OCI runtime's features as JSON, in which `rro` is one of the mount options.
+    // Docker 25 and later report the OCI runtime's features as JSON, in which `rro` is one of the mount
+    // options.
     recursiveReadOnly: Runtimes[name]?.status?.[OCI_FEATURES]?.includes('"rro"') === true,
   });
   return {
@@ -260,7 +267,10 @@ async function sandboxPlace(engine: Engine, id: string): Promise<SandboxPlace> {
   };
 }
 
-/** Creates a container. If a container with the same name exists, it must be left over from an earlier attempt, so it is removed first. */
+/**
+ * Creates a container. If a container with the same name exists, it must be left over from an earlier
+ * attempt, so it is removed first.
+ */
 async function createFresh(
   engine: Engine,
   options: Parameters<Engine['createContainer']>[0],

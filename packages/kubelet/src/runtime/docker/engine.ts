@@ -28,7 +28,10 @@ export async function call<T>(promise: Promise<T>): Promise<T> {
   }
 }
 
-/** Makes a stop, kill or remove call, and treats it as successful if the container is gone, already stopped or being removed. */
+/**
+ * Makes a stop, kill or remove call, and treats it as successful if the container is gone, already stopped or
+ * being removed.
+ */
 export async function callUnlessDone(promise: Promise<unknown>): Promise<void> {
   try {
     await promise;

@@ -36,7 +36,8 @@ export async function watchEvents(
       if (event !== undefined) onEvent(event);
     }
   } catch {
-    // If the engine becomes unavailable, that is treated like the end of the stream, and the caller reconnects.
+    // If the engine becomes unavailable, that is treated like the end of the stream, and the caller
+    // reconnects.
   } finally {
     signal.removeEventListener('abort', stop);
   }

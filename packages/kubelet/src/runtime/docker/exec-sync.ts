@@ -31,7 +31,8 @@ export async function execSync(
     if (!timeout.aborted) throw error;
   });
   if (timeout.aborted) {
-    // Kill the process by its PID, because Docker has no API to kill an exec process, and closing the connection leaves it running.
+    // Kill the process by its PID, because Docker has no API to kill an exec process, and closing the
+    // connection leaves it running.
     const { Pid, Running } = (await call(exec.inspect())) as { Pid?: number; Running: boolean };
     if (Running && Pid !== undefined && Pid > 0) await killProcessTree(id, Pid);
     return { exitCode: -1, output, timedOut: true };

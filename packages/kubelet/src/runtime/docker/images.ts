@@ -77,8 +77,8 @@ export async function loadImage(engine: Engine, tar: Readable, image: string): P
 }
 
 /**
- * Exports an image's files. The engine can only export containers, so this creates a container without starting it, and removes it after
- * the export.
+ * Exports an image's files. The engine can only export containers, so this creates a container without
+ * starting it, and removes it after the export.
  */
 export async function exportImage(engine: Engine, image: string): Promise<Readable> {
   const container = await call(engine.createContainer({ Image: image, Cmd: ['/'], NetworkDisabled: true }));

@@ -1,9 +1,14 @@
 import { type LogEntry, type LogFormat, withNanoseconds } from '../cri/log-file.ts';
 
-/** The file format of Docker's `json-file` log driver. Among the rotated files, the one that ends in `.log.1` is the newest. */
+/**
+ * The file format of Docker's `json-file` log driver. Among the rotated files, the one that ends in `.log.1`
+ * is the newest.
+ */
 export const JSON_LOGS: LogFormat = { parse: parseJsonLine, isOldestFirst: false };
 
-/** Parses `{"log":"text\\n","stream":"stdout","time":"…"}`. A piece of a long line has no newline at its end. */
+/**
+ * Parses `{"log":"text\\n","stream":"stdout","time":"…"}`. A piece of a long line has no newline at its end.
+ */
 function parseJsonLine(line: Buffer): LogEntry | undefined {
   try {
     const {

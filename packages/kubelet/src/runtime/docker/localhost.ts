@@ -3,7 +3,9 @@ import { connect, type Socket } from 'node:net';
 
 const CONNECT_TIMEOUT_MS = 10_000;
 
-/** Tries IPv4 and then IPv6, as containerd does, whatever /etc/hosts says. Nothing is read from the socket. */
+/**
+ * Tries IPv4 and then IPv6, as containerd does, whatever /etc/hosts says. Nothing is read from the socket.
+ */
 export async function connectToLocalhost(port: number): Promise<Socket> {
   const dial = async (host: string) => {
     const socket = connect({ host, port, allowHalfOpen: true, noDelay: true }).pause();

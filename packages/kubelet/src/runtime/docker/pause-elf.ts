@@ -1,7 +1,7 @@
 /**
- * Creates the pause program: a few hundred bytes of machine code in an ELF file, so that nothing has to be compiled or downloaded. The
- * program blocks SIGINT, SIGTERM and SIGCHLD, and waits for one of these signals. As a pod's PID 1 should, it reaps all exited children on
- * SIGCHLD, and exits with code 0 on the other two.
+ * Creates the pause program: a few hundred bytes of machine code in an ELF file, so that nothing has to be
+ * compiled or downloaded. The program blocks SIGINT, SIGTERM and SIGCHLD, and waits for one of these signals.
+ * As a pod's PID 1 should, it reaps all exited children on SIGCHLD, and exits with code 0 on the other two.
  */
 interface Machine {
   readonly elfMachine: number;
@@ -33,7 +33,10 @@ const PT_GNU_STACK = 0x6474e551;
 const READ_EXECUTE = 5;
 const READ_WRITE = 6;
 
-/** Builds the pause executable for `arch`, a Go architecture name. Returns undefined if the architecture is not supported. */
+/**
+ * Builds the pause executable for `arch`, a Go architecture name. Returns undefined if the architecture is
+ * not supported.
+ */
 export function pauseElf(arch: string): Buffer | undefined {
   const machine = MACHINES[arch];
   if (machine === undefined) return undefined;

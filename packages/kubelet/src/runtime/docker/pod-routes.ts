@@ -3,8 +3,8 @@ import type { ContainerInspectInfo } from 'dockerode';
 import { runCommand } from '../../machine/commands.ts';
 
 /**
- * Leaves only the gateway on the link of a new sandbox, as kubelab's CNI plugin does. The node then routes the
- * packets between its pods instead of bridging them, so its rules apply without br_netfilter.
+ * Leaves only the gateway on the link of a new sandbox, as kubelab's CNI plugin does. The node then routes
+ * the packets between its pods instead of bridging them, so its rules apply without br_netfilter.
  */
 export async function routeThroughNode({ State, NetworkSettings }: ContainerInspectInfo): Promise<void> {
   const links = Object.values(NetworkSettings.Networks ?? {}).flatMap((network) => [

@@ -5,7 +5,10 @@ import { type Clock, errorMessage, type Timer } from '@kubelab/component-base';
 import { RuntimeError } from '../../core/runtime.ts';
 import { connectToLocalhost } from './localhost.ts';
 
-/** How long an idle `Connector` process keeps running. It does not exit at once, because another connection often follows. */
+/**
+ * How long an idle `Connector` process keeps running. It does not exit at once, because another connection
+ * often follows.
+ */
 const IDLE_MS = 30_000;
 
 /** The network namespace of a pod. */

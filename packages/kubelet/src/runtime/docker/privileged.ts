@@ -1,4 +1,7 @@
-/** Supports privileged containers on a node that lacks some capabilities, such as a node that is itself a container. */
+/**
+ * Supports privileged containers on a node that lacks some capabilities, such as a node that is itself a
+ * container.
+ */
 import { readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expecting } from '@kubelab/component-base/errors';
@@ -8,7 +11,9 @@ import { boundingSet, CAPABILITIES as ALL_CAPABILITIES } from '../../core/capabi
 /** Docker versions older than `LIMITING_VERSION` reject these capability names. */
 const NEWER_CAPABILITIES = ['PERFMON', 'BPF', 'CHECKPOINT_RESTORE'];
 const CAPABILITIES = ALL_CAPABILITIES.filter((name) => !NEWER_CAPABILITIES.includes(name));
-/** From this version on, Docker only grants a container the capabilities that the Docker daemon itself has. */
+/**
+ * From this version on, Docker only grants a container the capabilities that the Docker daemon itself has.
+ */
 const LIMITING_VERSION = 23;
 /** Folders in `/dev` that are private to each container. */
 const OWN_DEVICES = new Set(['pts', 'shm', 'fd', 'mqueue', 'console', 'ptmx']);
@@ -18,7 +23,10 @@ export function unknownCapabilities(engineVersion: string): readonly string[] {
   return Number.parseInt(engineVersion, 10) < LIMITING_VERSION ? NEWER_CAPABILITIES : [];
 }
 
-/** Returns the capability bounding set from `status`, the content of `/proc/self/status`, or undefined if the set is complete. */
+/**
+ * Returns the capability bounding set from `status`, the content of `/proc/self/status`, or undefined if the
+ * set is complete.
+ */
 export function limitedCapabilities(status: string, lastNumber: number): readonly string[] | undefined {
   const known = CAPABILITIES.slice(0, lastNumber + 1);
   const own = (boundingSet(status) ?? []).filter((name) => known.includes(name));
@@ -26,8 +34,8 @@ export function limitedCapabilities(status: string, lastNumber: number): readonl
 }
 
 /**
- * Returns container settings to use instead of `Privileged`, or undefined if `Privileged` works. `Privileged` fails if Docker requests
- * capabilities that the node lacks, because the kernel rejects that request.
+ * Returns container settings to use instead of `Privileged`, or undefined if `Privileged` works. `Privileged`
+ * fails if Docker requests capabilities that the node lacks, because the kernel rejects that request.
  */
 export async function privilegedReplacement(engineVersion: string): Promise<HostConfig | undefined> {
   if (Number.parseInt(engineVersion, 10) >= LIMITING_VERSION) return undefined;
@@ -51,7 +59,10 @@ export async function privilegedReplacement(engineVersion: string): Promise<Host
   };
 }
 
-/** Replaces `Privileged` in a container's options with the settings from `privilegedReplacement`, if there are any. */
+/**
+ * Replaces `Privileged` in a container's options with the settings from `privilegedReplacement`, if there are
+ * any.
+ */
 export function withPrivileges(
   options: ContainerCreateOptions,
   replacement: HostConfig | undefined,

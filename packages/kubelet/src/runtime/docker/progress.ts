@@ -13,8 +13,8 @@ interface ProgressLine {
 const LINE_CHARS_MAX = 1024 * 1024;
 
 /**
- * Reads the engine's entire progress stream for a pull, load or import, and returns its lines. The engine responds with 200 before the work
- * begins, so errors only appear in this stream.
+ * Reads the engine's entire progress stream for a pull, load or import, and returns its lines. The engine
+ * responds with 200 before the work begins, so errors only appear in this stream.
  */
 export async function readProgress(
   progress: AsyncIterable<unknown>,
@@ -34,8 +34,8 @@ export async function readProgress(
 }
 
 /**
- * Returns a function that takes each line of a pull's progress, and adds up the sizes of the layers. Docker only
- * reports a layer's size when its download begins, so the total is unknown while a layer waits.
+ * Returns a function that takes each line of a pull's progress, and adds up the sizes of the layers. Docker
+ * only reports a layer's size when its download begins, so the total is unknown while a layer waits.
  */
 export function downloadSizes(): (line: ProgressLine) => Parameters<OnPullProgress>[0] | undefined {
   const layers = new Map<string, { bytes: number; total: number | undefined }>();

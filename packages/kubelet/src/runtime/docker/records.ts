@@ -93,7 +93,10 @@ function appliedResources(host: ContainerInspectInfo['HostConfig']): AppliedReso
   };
 }
 
-/** Parses a timestamp. Returns undefined for the year 1, which the engine reports for events that have not occurred. */
+/**
+ * Parses a timestamp. Returns undefined for the year 1, which the engine reports for events that have not
+ * occurred.
+ */
 function time(text: string): number | undefined {
   const ms = Date.parse(text);
   return Number.isNaN(ms) || ms <= 0 ? undefined : ms;

@@ -36,7 +36,8 @@ export async function exec(
         .catch(harmless('the terminal keeps its size until the next resize')),
   );
 
-  // If the command cannot start, Docker writes the reason to stdout. Return an error instead, as CRI runtimes do.
+  // If the command cannot start, Docker writes the reason to stdout. Return an error instead, as CRI runtimes
+  // do.
   let failure: string | undefined;
   let isFirst = true;
   const stdout = async (chunk: Buffer) => {
@@ -85,7 +86,8 @@ async function pipeSession(
   io: StreamIo,
   stdout = io.stdout,
 ): Promise<void> {
-  // The end of stdin does not end the session. It only half-closes the connection, and the container engine decides when to close it fully.
+  // The end of stdin does not end the session. It only half-closes the connection, and the container engine
+  // decides when to close it fully.
   io.stdin?.pipe(connection);
   connection.on('error', harmless('the copy below ends with the connection'));
   try {
@@ -115,8 +117,8 @@ function passThrough(stdout: Writable | undefined): Writable {
 }
 
 /**
- * Reports whether an error only means that the connection has closed. This includes a connection reset, which happens if a process exits
- * before it has read all of stdin.
+ * Reports whether an error only means that the connection has closed. This includes a connection reset, which
+ * happens if a process exits before it has read all of stdin.
  */
 function isConnectionEnd(error: unknown): boolean {
   const code = error instanceof Error && 'code' in error ? error.code : undefined;
@@ -124,8 +126,8 @@ function isConnectionEnd(error: unknown): boolean {
 }
 
 /**
- * Sends a container's log. Reads the engine's log files directly if they are accessible, because engines repeat or lose lines when a log is
- * rotated.
+ * Sends a container's log. Reads the engine's log files directly if they are accessible, because engines
+ * repeat or lose lines when a log is rotated.
  */
 export async function logs(
   engine: Engine,
@@ -157,7 +159,8 @@ async function logsOfEngine(
     ...(options.sinceMs === undefined ? {} : { since: (options.sinceMs / 1000).toFixed(3) }),
   };
   const container = engine.getContainer(id);
-  // The log is always requested as a stream, even without `follow`, because dockerode would otherwise read all of it into memory.
+  // The log is always requested as a stream, even without `follow`, because dockerode would otherwise read
+  // all of it into memory.
   const source = await call(logStream(container, { ...common, follow: options.follow }));
   const sink = options.tty
     ? passThrough(out.stdout)
@@ -165,7 +168,10 @@ async function logsOfEngine(
   await copy(source, sink, signal);
 }
 
-/** Requests the log as a stream. Without `follow`, dockerode's own method would read the whole log into memory. */
+/**
+ * Requests the log as a stream. Without `follow`, dockerode's own method would read the whole log into
+ * memory.
+ */
 function logStream(container: ReturnType<Engine['getContainer']>, query: object): Promise<Readable> {
   const { modem } = container as {
     modem: { dial(options: object, done: (err: unknown, data: unknown) => void): void };

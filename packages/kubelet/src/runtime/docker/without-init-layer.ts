@@ -6,7 +6,9 @@ import { extract, type Header, pack } from 'tar-stream';
 const ADDED = /^(\.dockerenv|dev\/(console|pts|shm)|etc\/(hostname|hosts|mtab|resolv\.conf))\/?$/;
 const ADDED_FOLDERS = /^(dev|etc|proc|sys)\/$/;
 
-/** Removes Docker's own files from a container's export. Their folders stay if the image has files in them. */
+/**
+ * Removes Docker's own files from a container's export. Their folders stay if the image has files in them.
+ */
 export function withoutInitLayer(archive: Readable): Readable {
   const [entries, result] = [extract(), pack()];
   const copy = async () => {

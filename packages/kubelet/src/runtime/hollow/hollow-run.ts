@@ -13,7 +13,9 @@ const PREFIX = 'hollow.kubelab.dev/';
 export const RUN_SECONDS = `${PREFIX}run-seconds`;
 export const EXIT_CODE = `${PREFIX}exit-code`;
 
-/** Reads a container's annotations. One with the suffix `.<container>` overrides the one for the whole pod. */
+/**
+ * Reads a container's annotations. One with the suffix `.<container>` overrides the one for the whole pod.
+ */
 function settingsOf(annotations: ContainerConfig['podAnnotations'], container: string) {
   const text = (name: string) => annotations?.[`${name}.${container}`] ?? annotations?.[name];
   const number = (name: string) => {

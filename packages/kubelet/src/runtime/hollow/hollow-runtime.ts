@@ -28,8 +28,9 @@ export interface HollowRuntimeOptions {
 const FIRST_POD_ADDRESS = 2n;
 
 /**
- * Simulates containers: they have names, states, addresses and times, but no processes. Used for labs without an engine, for large clusters
- * and for tests. It is deterministic: ids are hashes of names, and addresses are assigned in order.
+ * Simulates containers: they have names, states, addresses and times, but no processes. Used for labs without
+ * an engine, for large clusters and for tests. It is deterministic: ids are hashes of names, and addresses
+ * are assigned in order.
  */
 export class HollowRuntime implements Runtime {
   readonly scheme = 'hollow';
@@ -273,7 +274,9 @@ export class HollowRuntime implements Runtime {
     for (const listener of this.#listeners) queueMicrotask(() => listener(event));
   }
 
-  /** Finds a free pod IP for each IP family. All of them are at the same offset within the node's pod CIDRs. */
+  /**
+   * Finds a free pod IP for each IP family. All of them are at the same offset within the node's pod CIDRs.
+   */
   #freeIps(): Pick<PodSandbox, 'ip' | 'moreIps'> {
     const networks = splitList(this.#options.podCidr() ?? '').flatMap((cidr) => parseNetwork(cidr) ?? []);
     const [primary, ...others] = networks;

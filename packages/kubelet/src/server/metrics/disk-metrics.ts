@@ -6,7 +6,10 @@ import { type ContainerDiskUsage, totalBytes } from '../../core/runtime.ts';
 import type { PodFigures } from './figures.ts';
 import { containerLabels } from './prometheus.ts';
 
-/** How long disk usage is cached, as in cAdvisor. Measuring a container's files takes longer than reading its other statistics. */
+/**
+ * How long disk usage is cached, as in cAdvisor. Measuring a container's files takes longer than reading its
+ * other statistics.
+ */
 const FRESH_MS = 60_000;
 
 const ON_DEVICE = ['container', 'id', 'image', 'name', 'device', 'namespace', 'pod'] as const;
@@ -19,7 +22,10 @@ const LIMIT = gauge('container_fs_limit_bytes', 'The size of the file system.', 
 
 type DiskDeps = Pick<KubeletContext, 'runtime' | 'clock'> & { readonly rootDir: string };
 
-/** Provides the `container_fs_…` metrics: the size of each container's files (excluding volumes), and the size of the disk. */
+/**
+ * Provides the `container_fs_…` metrics: the size of each container's files (excluding volumes), and the size
+ * of the disk.
+ */
 export class DiskMetrics {
   readonly #deps: DiskDeps;
   #usage: ReadonlyMap<string, ContainerDiskUsage> = new Map();

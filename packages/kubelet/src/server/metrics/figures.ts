@@ -31,7 +31,10 @@ function runtimeId(containerId: string): string {
   return containerId.replace(/^[^:]*:\/\//, '');
 }
 
-/** Returns resource usage samples for each pod's running containers. Without a sampler, usage is simulated from their resource requests. */
+/**
+ * Returns resource usage samples for each pod's running containers. Without a sampler, usage is simulated
+ * from their resource requests.
+ */
 export function podFigures(
   pods: readonly PodObject[],
   sampler: StatsSampler | undefined,
@@ -69,8 +72,8 @@ const DECLARED_CPU = '1m';
 const DECLARED_MEMORY = '8Mi';
 
 /**
- * Simulates the usage of a hollow container, so that dashboards and autoscalers have data. The usage equals the container's requests, or is
- * close to zero if it has none.
+ * Simulates the usage of a hollow container, so that dashboards and autoscalers have data. The usage equals
+ * the container's requests, or is close to zero if it has none.
  */
 export function declaredSample(spec: ContainerSpec, startedAtMs: number, nowMs: number): Sample {
   const { requests } = spec.resources ?? {};
@@ -123,8 +126,9 @@ const SUMMED = [
 ] as const satisfies readonly (keyof ContainerStats)[];
 
 /**
- * Sums the samples of a pod's containers. Network counters are not added up, because the containers share one network. Without samples,
- * returns a zero sample with the time `emptyAtMs`, or undefined if `emptyAtMs` is not given.
+ * Sums the samples of a pod's containers. Network counters are not added up, because the containers share one
+ * network. Without samples, returns a zero sample with the time `emptyAtMs`, or undefined if `emptyAtMs` is
+ * not given.
  */
 export function sumOf(samples: readonly Sample[], emptyAtMs?: number): Sample | undefined {
   const [first] = samples;

@@ -141,8 +141,8 @@ interface CadvisorFigures extends Figures {
 }
 
 /**
- * Sets the metrics of `/metrics/cadvisor`. The `container` label is empty if the series describes a whole pod or
- * its network. Series that describe the node have the `id` label `/`.
+ * Sets the metrics of `/metrics/cadvisor`. The `container` label is empty if the series describes a whole pod
+ * or its network. Series that describe the node have the `id` label `/`.
  */
 export function collectCadvisor(scrape: Metrics, { node, pods, machine, sandboxes }: CadvisorFigures): void {
   const whole = { container: '', id: '/', image: '', name: '', namespace: '', pod: '' };

@@ -22,7 +22,10 @@ const MOUNT_POINTS = [
   'csi/pvc-3/mount',
 ];
 
-/** A deleted pod with every kind of volume, beside a running pod. `hasMounts` adds real mounts and loop devices. */
+/**
+ * A deleted pod with every kind of volume, beside a running pod. `hasMounts` adds real mounts and loop
+ * devices.
+ */
 export function cleanupScenario(t: TestContext, hasMounts: boolean) {
   const root = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'volume cleanup-')));
   const at = (path: string) => join(root, path);

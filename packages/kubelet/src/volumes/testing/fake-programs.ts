@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 
 /**
- * Replaces programs that need privileges with shell scripts, until the test ends. A script can keep its state in
- * files named `$0.*`. Returns a function that lists the command lines that have run.
+ * Replaces programs that need privileges with shell scripts, until the test ends. A script can keep its state
+ * in files named `$0.*`. Returns a function that lists the command lines that have run.
  */
 export function fakePrograms(t: TestContext, scripts: Readonly<Record<string, string>>): () => string[] {
   const folder = mkdtempSync(join(tmpdir(), 'programs-'));

@@ -1,4 +1,6 @@
-/** Cleans up the pod `old`, as a restarted kubelet does. It also runs as a program, so that tests can kill it. */
+/**
+ * Cleans up the pod `old`, as a restarted kubelet does. It also runs as a program, so that tests can kill it.
+ */
 import { realClock } from '@kubelab/component-base';
 import { runCommand } from '../../machine/commands.ts';
 import { CsiVolumes } from '../../optional/csi/csi-volumes.ts';

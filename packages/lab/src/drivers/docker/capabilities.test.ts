@@ -6,7 +6,10 @@ import { test, type TestContext } from 'node:test';
 import { onlyPrograms } from '../../testing/programs.ts';
 import { POD_CAPABILITIES, runNode } from './capabilities.ts';
 
-/** Returns the capabilities that a node gets from a fake engine, which fails with `error` if the capability `lacking` is requested. */
+/**
+ * Returns the capabilities that a node gets from a fake engine, which fails with `error` if the capability
+ * `lacking` is requested.
+ */
 async function granted(t: TestContext, lacking: string, error: string): Promise<string[]> {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'kubelab-capabilities-'));
   const file = join(folder.path, 'words');

@@ -1,7 +1,10 @@
 /** The capabilities that a node's container needs for its pods. docs/reference/nodes.md lists them. */
 import { docker, EngineError, tryDocker } from './engine.ts';
 
-/** Capabilities that nearly every container engine can grant. It is therefore safe for the Compose file to request them too. */
+/**
+ * Capabilities that nearly every container engine can grant. It is therefore safe for the Compose file to
+ * request them too.
+ */
 export const POD_CAPABILITIES: readonly string[] = [
   'DAC_READ_SEARCH',
   'IPC_LOCK',
@@ -14,14 +17,14 @@ export const POD_CAPABILITIES: readonly string[] = [
 ];
 
 /**
- * Capabilities that are added only if the container engine has them. Sandboxed engines often lack SYS_RESOURCE. PERFMON, BPF and
- * CHECKPOINT_RESTORE need Linux 5.9 and Docker 23.
+ * Capabilities that are added only if the container engine has them. Sandboxed engines often lack
+ * SYS_RESOURCE. PERFMON, BPF and CHECKPOINT_RESTORE need Linux 5.9 and Docker 23.
  */
 const WHERE_AVAILABLE = ['SYS_RESOURCE', 'PERFMON', 'BPF', 'CHECKPOINT_RESTORE'];
 
 /**
- * Starts a node's container with as many of the `wanted` capabilities as the engine grants. The engine cannot be asked which ones it
- * supports, so this retries without the ones that it rejects.
+ * Starts a node's container with as many of the `wanted` capabilities as the engine grants. The engine cannot
+ * be asked which ones it supports, so this retries without the ones that it rejects.
  */
 export async function runNode(
   name: string,

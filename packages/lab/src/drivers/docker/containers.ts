@@ -27,24 +27,30 @@ const REAPER = '/kubelab/packages/node/src/reap.sh';
 /** The script that starts kubelab in any of its images. */
 export const MEMBER = '/kubelab/images/member.sh';
 
-/** The folders in a control-plane node's container that hold the files of its static pods. The pods mount them at the same paths. */
+/**
+ * The folders in a control-plane node's container that hold the files of its static pods. The pods mount them
+ * at the same paths.
+ */
 export const HOSTED_PATHS = {
   config: (member: string) => `/etc/kubelab-members/${member}`,
   /** The data folder of the etcd member. */
   data: '/var/lib/etcd',
 } as const;
 
-/** The command of a node's container: a shell that reaps orphaned processes of the engine and runs the entry point. */
+/**
+ * The command of a node's container: a shell that reaps orphaned processes of the engine and runs the entry
+ * point.
+ */
 export const NODE_ENTRY = ['sh', REAPER, 'sh', MEMBER] as const;
 /**
- * The command of a node container that runs systemd. `boot.sh` first runs the `MEMBER` entry point to prepare the node, and then execs
- * systemd.
+ * The command of a node container that runs systemd. `boot.sh` first runs the `MEMBER` entry point to prepare
+ * the node, and then execs systemd.
  */
 const SYSTEMD_ENTRY = ['bash', '/kubelab/packages/node/src/systemd/boot.sh', 'sh', MEMBER] as const;
 /**
- * systemd manages every cgroup that it can see, so the container gets a private cgroup namespace. The stop signal is the one that makes
- * systemd shut down. systemd must be PID 1, even if the engine adds an init process by default. It writes its own errors to `/dev/console`,
- * which a container only has with a terminal.
+ * systemd manages every cgroup that it can see, so the container gets a private cgroup namespace. The stop
+ * signal is the one that makes systemd shut down. systemd must be PID 1, even if the engine adds an init
+ * process by default. It writes its own errors to `/dev/console`, which a container only has with a terminal.
  */
 const SYSTEMD_OPTIONS = ['--cgroupns', 'private', '--stop-signal', 'SIGRTMIN+3', '--init=false', '--tty'];
 
@@ -69,7 +75,10 @@ export interface ContainerContext {
   readonly avoidsDnsOption?: boolean;
 }
 
-/** The Docker network that all kind clusters share. Scripts connect their registries and other containers to it. */
+/**
+ * The Docker network that all kind clusters share. Scripts connect their registries and other containers to
+ * it.
+ */
 export const KIND_NETWORK = 'kind';
 
 export function joinsKindNetwork({ isOnKindNetwork }: LabPlan, { kind }: MemberPlan): boolean {
@@ -77,8 +86,9 @@ export function joinsKindNetwork({ isOnKindNetwork }: LabPlan, { kind }: MemberP
 }
 
 /**
- * Reports whether this node or component needs to know the lab's subnet, so that it can distinguish the lab's network from other networks.
- * For example, if the user connects a node to a second network, sshd must not listen there.
+ * Reports whether this node or component needs to know the lab's subnet, so that it can distinguish the lab's
+ * network from other networks. For example, if the user connects a node to a second network, sshd must not
+ * listen there.
  */
 export function needsSubnet(plan: LabPlan, member: MemberPlan): boolean {
   return joinsKindNetwork(plan, member) || (member.kind === 'node' && describeLab(plan).hasSystemd);
@@ -118,36 +128,36 @@ export function networkName(plan: LabPlan): string {
 }
 
 /**
- * The privileges that the container engine inside a node needs. They do not include permission to set the system clock. See
- * `capabilities.ts` for the capabilities that pods need.
+ * The privileges that the container engine inside a node needs. They do not include permission to set the
+ * system clock. See `capabilities.ts` for the capabilities that pods need.
  */
 export const NODE_PRIVILEGES = {
   // runc needs SYS_PTRACE to enter the namespaces of a container that does not run as root.
   capabilities: ['SYS_ADMIN', 'NET_ADMIN', 'SYS_PTRACE'],
-  // The container engine inside the node needs to call mount and unshare. The node's entry point also remounts read-only mounts as
-  // writable.
+  // The container engine inside the node needs to call mount and unshare. The node's entry point also
+  // remounts read-only mounts as writable.
   securityOptions: ['seccomp=unconfined', 'apparmor=unconfined'],
 } as const;
 
 function deviceWords({ isPodman = false, isRootless = false }: ContainerContext): string[] {
-  // On podman, use `--privileged`, because podman's Docker API ignores the device rules that pods need in order to start. Also lift
-  // podman's limit of 2,048 processes per container.
+  // On podman, use `--privileged`, because podman's Docker API ignores the device rules that pods need in
+  // order to start. Also lift podman's limit of 2,048 processes per container.
   if (isPodman) return ['--privileged', '--pids-limit=-1'];
-  // A rootless engine needs `--privileged` for the node, because in a user namespace, privileged pods cannot remount a read-only /sys. With
-  // such an engine, the flag grants nothing beyond the user's own permissions.
+  // A rootless engine needs `--privileged` for the node, because in a user namespace, privileged pods cannot
+  // remount a read-only /sys. With such an engine, the flag grants nothing beyond the user's own permissions.
   return isRootless ? ['--privileged'] : ['--device-cgroup-rule', 'a *:* rwm'];
 }
 
 /**
- * The security option that disables SELinux labeling for a container. With labeling on, the container cannot access host folders or the
- * engine's socket. Relabeling the folders is no alternative: it would change the user's files and would not help with the socket. Engines
- * without SELinux ignore this option.
+ * The security option that disables SELinux labeling for a container. With labeling on, the container cannot
+ * access host folders or the engine's socket. Relabeling the folders is no alternative: it would change the
+ * user's files and would not help with the socket. Engines without SELinux ignore this option.
  */
 export const WITHOUT_SELINUX_LABEL = 'label=disable';
 
 /**
- * Docker gives every container this resolver option. Setting it explicitly also stops Docker from forwarding names without a dot, such as
- * that of a stopped member, to the machine's DNS server.
+ * Docker gives every container this resolver option. Setting it explicitly also stops Docker from forwarding
+ * names without a dot, such as that of a stopped member, to the machine's DNS server.
  *
  * With any explicit option, older engines look for the machine's loopback resolver inside the container
  * (moby/moby#44976).
@@ -155,7 +165,10 @@ export const WITHOUT_SELINUX_LABEL = 'label=disable';
 export const DNS_OPTION = 'ndots:0';
 export const LOG_LIMITS = { 'max-size': '20m', 'max-file': '2' };
 
-/** Returns a container's `docker run --detach` arguments and their hash, which is used to detect an outdated container. Pure. */
+/**
+ * Returns a container's `docker run --detach` arguments and their hash, which is used to detect an outdated
+ * container. Pure.
+ */
 export function containerSpec(
   plan: LabPlan,
   member: MemberPlan,
@@ -176,8 +189,9 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
   const sharing = sharingWith(plan, member);
   const labels = [...context.labels, `${LABELS.member}=${name}`, `${LABELS.version}=${KUBELAB_VERSION}`];
   const joinsKind = joinsKindNetwork(plan, member);
-  // On the shared `kind` network, use the unique container name as the host name. The engine's DNS also resolves host names, so a generic
-  // one such as `apiserver-1` could resolve to another cluster's API server.
+  // On the shared `kind` network, use the unique container name as the host name. The engine's DNS also
+  // resolves host names, so a generic one such as `apiserver-1` could resolve to another cluster's API
+  // server.
   const hostname = joinsKind && member.kind !== 'node' ? containerName(plan, member) : name;
   const words = [
     ['--name', containerName(plan, member), '--hostname', hostname],
@@ -214,7 +228,8 @@ function containerWords(plan: LabPlan, member: MemberPlan, context: ContainerCon
       const [program, ...entry] = hasSystemd ? SYSTEMD_ENTRY : NODE_ENTRY;
       words.push(
         ...(hasSystemd ? SYSTEMD_OPTIONS : []),
-        // CNI plugins mount cgroup2. In the host's cgroup namespace, which is the default with cgroup v1, that resets the host's options.
+        // CNI plugins mount cgroup2. In the host's cgroup namespace, which is the default with cgroup v1,
+        // that resets the host's options.
         ...(plan.cni === 'none' && !hasSystemd ? ['--cgroupns', 'private'] : []),
         ...dataVolume(plan, member, context),
         ...volumeMount(sharedVolumeName(plan), SHARED_VOLUMES, context.labels),
@@ -245,7 +260,10 @@ export function containerPaths({ name, host, process }: MemberPlan): MemberPaths
   return process === undefined ? CONTAINER_PATHS : { ...CONTAINER_PATHS, config: HOSTED_PATHS.config(name) };
 }
 
-/** Returns the `docker run` arguments for a container that several members share. Of these members, only etcd needs a data volume. */
+/**
+ * Returns the `docker run` arguments for a container that several members share. Of these members, only etcd
+ * needs a data volume.
+ */
 function sharedWords(plan: LabPlan, members: readonly MemberPlan[], context: ContainerContext): string[] {
   const volumes = members.flatMap((each) => (each.kind === 'etcd' ? dataVolume(plan, each, context) : []));
   const commands = members.map(
@@ -254,7 +272,10 @@ function sharedWords(plan: LabPlan, members: readonly MemberPlan[], context: Con
   return [...volumes, context.image, ...sharedCommand(Object.fromEntries(commands))];
 }
 
-/** Returns the flags that publish the API on the addresses that other machines use. `publishedPorts` covers loopback. */
+/**
+ * Returns the flags that publish the API on the addresses that other machines use. `publishedPorts` covers
+ * loopback.
+ */
 function apiPublish({ listen }: LabPlan, { kind, published, ports }: MemberPlan): string[] {
   if (kind !== 'lb' || listen === undefined || listen.address === '127.0.0.1') return [];
   return listen.names.flatMap((name) => ['--publish', `${name}:${published.rest}:${ports.rest}`]);
@@ -268,8 +289,8 @@ function publishedPorts({ published, ports }: MemberPlan): string[] {
 }
 
 /**
- * Returns the `docker run` arguments for a node that runs members as static pods. Each of those members gets a network alias, so that it is
- * reachable by name as if it had its own container.
+ * Returns the `docker run` arguments for a node that runs members as static pods. Each of those members gets
+ * a network alias, so that it is reachable by name as if it had its own container.
  */
 function hostedWords(plan: LabPlan, node: MemberPlan, context: ContainerContext): string[] {
   const members = hostedBy(plan, node.name);
@@ -289,22 +310,26 @@ function hostedWords(plan: LabPlan, node: MemberPlan, context: ContainerContext)
 }
 
 /**
- * Returns the arguments that mount the data volume of a node or component. The container engine inside a node needs this volume to use
- * overlayfs, which cannot run on top of the node container's own overlayfs. Without overlayfs, the engine would copy every image layer.
+ * Returns the arguments that mount the data volume of a node or component. The container engine inside a node
+ * needs this volume to use overlayfs, which cannot run on top of the node container's own overlayfs. Without
+ * overlayfs, the engine would copy every image layer.
  */
 function dataVolume(plan: LabPlan, member: MemberPlan, context: ContainerContext): string[] {
   return volumeMount(dataVolumeName(plan, member), CONTAINER_PATHS.data, context.labels);
 }
 
-/** Returns the arguments that mount a volume. If the volume does not exist, the engine creates it with `labels`. */
+/**
+ * Returns the arguments that mount a volume. If the volume does not exist, the engine creates it with
+ * `labels`.
+ */
 export function volumeMount(source: string, target: string, labels: readonly string[]): string[] {
   const options = ['type=volume', `source=${source}`, `target=${target}`];
   return ['--mount', [...options, ...labels.map((label) => `volume-label=${label}`)].join(',')];
 }
 
 /**
- * Returns the container limits for a node's declared capacity. The CPU limit is a CFS quota instead of `--cpus`, because `--cpus` rejects a
- * value above the machine's CPU count.
+ * Returns the container limits for a node's declared capacity. The CPU limit is a CFS quota instead of
+ * `--cpus`, because `--cpus` rejects a value above the machine's CPU count.
  */
 export function nodeLimits(plan: LabPlan, member?: MemberPlan) {
   return {
@@ -323,8 +348,8 @@ export function sharedVolumeName(plan: LabPlan): string {
 
 /** Returns the arguments for the extra host mounts and published ports in the node's configuration. */
 function extras({ node }: MemberPlan, context: ContainerContext): string[] {
-  // The node mounts parts of its data folder over /var/log and /var/lib/kubelet, which would hide any mount inside
-  // them. Redirect such mounts to the matching path in the data folder.
+  // The node mounts parts of its data folder over /var/log and /var/lib/kubelet, which would hide any mount
+  // inside them. Redirect such mounts to the matching path in the data folder.
   const placed = (node?.mounts ?? []).map((mount) => ({
     ...mount,
     containerPath: holdsNodeState(mount.containerPath)
@@ -341,7 +366,10 @@ function extras({ node }: MemberPlan, context: ContainerContext): string[] {
   return [...mounts, ...ports];
 }
 
-/** Mounts a part of the lab's folder. With `--volume`, the engine would recreate a deleted folder, owned by root. */
+/**
+ * Mounts a part of the lab's folder. With `--volume`, the engine would recreate a deleted folder, owned by
+ * root.
+ */
 function ownFolder(source: string, target: string, ...options: 'readonly'[]): string[] {
   // The value is a line of CSV.
   const field = `source=${source}`;
@@ -349,7 +377,10 @@ function ownFolder(source: string, target: string, ...options: 'readonly'[]): st
   return ['--mount', ['type=bind', quoted, `target=${target}`, ...options].join(',')];
 }
 
-/** Removes duplicate mounts, which the engine would reject. Members that share a container may have the same mount. */
+/**
+ * Removes duplicate mounts, which the engine would reject. Members that share a container may have the same
+ * mount.
+ */
 function bindMounts(mounts: readonly NodeMount[], { folder }: ContainerContext): string[] {
   return [...new Map(mounts.map((mount) => [mount.containerPath, mount])).values()].flatMap((mount) => [
     '--volume',

@@ -402,7 +402,8 @@ export class DockerDriver implements Driver {
   }
 
   async hold(lab: DriverLab, members: readonly MemberPlan[]): Promise<() => Promise<void>> {
-    // Prefer `holdContainers` to `kill` followed by `start`, because `start` first checks whether the image has to be rebuilt.
+    // Prefer `holdContainers` to `kill` followed by `start`, because `start` first checks whether the image
+    // has to be rebuilt.
     if (!members.some(isHosted))
       return holdContainers(
         members.map((member) => containerName(lab.plan, member)),
@@ -418,8 +419,8 @@ export class DockerDriver implements Driver {
     name: string,
     onError?: (error: unknown) => void,
   ): Promise<boolean> {
-    // The script gets the node's IP address by resolving the node's host name. The network interfaces would be ambiguous, because the node
-    // has a second address on the pod bridge.
+    // The script gets the node's IP address by resolving the node's host name. The network interfaces would
+    // be ambiguous, because the node has a second address on the pod bridge.
     const family = plan.ipFamily === 'ipv6' ? 6 : 4;
     const script = `const {Resolver,lookup}=require('dns').promises;const r=new Resolver({timeout:500,tries:1});
       lookup('${node.name}',4).then((own)=>{r.setServers([own.address]);return r.resolve${family}('${name}')})
@@ -443,14 +444,17 @@ export class DockerDriver implements Driver {
 }
 
 /**
- * Returns `-it` or `-i`. A TTY merges stdout and stderr and converts line endings to CRLF, so one is allocated only if no stream is
- * redirected.
+ * Returns `-it` or `-i`. A TTY merges stdout and stderr and converts line endings to CRLF, so one is
+ * allocated only if no stream is redirected.
  */
 function streamsFlag({ isHere = false }: TerminalOptions): string {
   return isHere && [0, 1, 2].every((stream) => isatty(stream)) ? '-it' : '-i';
 }
 
-/** Returns the command that prints a member's log. Members log to stderr, so it is redirected to stdout, which allows piping the log. */
+/**
+ * Returns the command that prints a member's log. Members log to stderr, so it is redirected to stdout, which
+ * allows piping the log.
+ */
 function containerLog(plan: LabPlan, member: MemberPlan, options: readonly string[]): string[] {
   const words = ['docker', 'logs', ...options, containerName(plan, member)];
   if (member.process === undefined) return ['sh', '-c', 'exec "$@" 2>&1', 'sh', ...words];
@@ -461,7 +465,9 @@ function isHosted({ host }: MemberPlan): boolean {
   return host !== undefined;
 }
 
-/** Returns the name of the container that the member runs in. For a static pod, this is the node's container. */
+/**
+ * Returns the name of the container that the member runs in. For a static pod, this is the node's container.
+ */
 function containerOf(plan: LabPlan, member: MemberPlan): string {
   return member.host === undefined ? containerName(plan, member) : hostContainer(plan, member.host);
 }

@@ -21,7 +21,9 @@ export function hasEditedCode(lab: DriverLab, id: string): boolean {
   return pathExists(join(marks(lab), id));
 }
 
-/** Makes the processes that start in this container run the checkout's sources, unless its image has the same. */
+/**
+ * Makes the processes that start in this container run the checkout's sources, unless its image has the same.
+ */
 export async function copyEditedCode(lab: DriverLab, id: string, debug?: DebugRequest): Promise<void> {
   if (CHECKOUT === undefined) return;
   const bundles = `${id}:/kubelab/${CURRENT}`;

@@ -11,7 +11,9 @@ export async function askEngine<T>(path: string): Promise<T | undefined> {
   return response === undefined ? undefined : ((await json(response)) as T);
 }
 
-/** Sends a request to the host's engine. Returns undefined for a 404, or if this user has no running engine. */
+/**
+ * Sends a request to the host's engine. Returns undefined for a 404, or if this user has no running engine.
+ */
 export async function getFromEngine(path: string, timeout = ANSWER_MS): Promise<IncomingMessage | undefined> {
   const socketPath = /^unix:\/\/(.+)/.exec(process.env.DOCKER_HOST ?? '')?.[1] ?? USUAL_SOCKET;
   const response = await new Promise<IncomingMessage>((resolve, reject) => {

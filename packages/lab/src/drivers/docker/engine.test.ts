@@ -3,7 +3,10 @@ import { test } from 'node:test';
 import { onlyPrograms } from '../../testing/programs.ts';
 import { docker, inspectContainers } from './engine.ts';
 
-/** Returns the script of a fake `docker` command. It prints the error message `words` for each container ID that starts with 0. */
+/**
+ * Returns the script of a fake `docker` command. It prints the error message `words` for each container ID
+ * that starts with 0.
+ */
 const engine = (words: string) => `shift 5; code=0
   for id; do case $id in 0*) echo '${words}' | sed "s/ID/$id/" >&2; code=1;; *) echo "line of $id";; esac; done
   exit $code`;

@@ -7,7 +7,10 @@ const ANSWER_MS = 60_000;
 /** How long to keep trying while the engine's socket exists but accepts no connection. */
 const BUSY_MS = 5000;
 const BUSY_RETRY_MS = 250;
-/** Captures the socket from the Docker CLI's messages about a failed connection. The CLI words a full backlog and a dead engine alike. */
+/**
+ * Captures the socket from the Docker CLI's messages about a failed connection. The CLI words a full backlog
+ * and a dead engine alike.
+ */
 const NOT_CONNECTED =
   /connect to the Docker (?:daemon|API) at unix:\/\/(.+?)(?:\. Is|;|: dial)|dial unix (.+?): connect: resource temporarily/i;
 
@@ -45,7 +48,9 @@ export async function docker(...words: readonly string[]): Promise<string> {
   }
 }
 
-/** Like `docker`, but returns undefined if the engine rejects the command. Say in a comment why that is safe. */
+/**
+ * Like `docker`, but returns undefined if the engine rejects the command. Say in a comment why that is safe.
+ */
 export async function tryDocker(...words: readonly string[]): Promise<string | undefined> {
   try {
     return await docker(...words);
@@ -56,8 +61,8 @@ export async function tryDocker(...words: readonly string[]): Promise<string | u
 }
 
 /**
- * Returns one line in the given format for each container that still exists. A container that was just listed may already be gone, because
- * of `docker compose run --rm` or because `up` has replaced it.
+ * Returns one line in the given format for each container that still exists. A container that was just listed
+ * may already be gone, because of `docker compose run --rm` or because `up` has replaced it.
  */
 export async function inspectContainers(ids: readonly string[], format: string): Promise<string[]> {
   if (ids.length === 0) return [];
@@ -110,7 +115,8 @@ const KNOWN: readonly (readonly [pattern: RegExp, sentence: string, hasNoAnswer?
 const PORT_IN_USE = [
   /Bind for \S+?:(\d+) failed/,
   /listen (?:tcp|udp)4? \S+?:(\d+): bind/,
-  // In this message, Docker 28 follows the host port with the container's address and port. Docker 29 follows it with only the protocol.
+  // In this message, Docker 28 follows the host port with the container's address and port. Docker 29 follows
+  // it with only the protocol.
   /failed to bind host port (?:for )?(?:[\d.]+|\[\S*?\]):(\d+)\S* address already in use/,
 ];
 

@@ -33,12 +33,15 @@ export const IMAGE_PROGRAM = IS_CHECKOUT
   ? { folder: '/kubelab', start: '/kubelab/images/member.sh' }
   : { folder: '/opt/kubelab', start: '/opt/kubelab/node_modules/kubelab/images/member.sh' };
 
-/** Caches the build of each image variant. One build per process is enough, because all its labs run from the same sources. */
+/**
+ * Caches the build of each image variant. One build per process is enough, because all its labs run from the
+ * same sources.
+ */
 const ensured = new Map<boolean, Promise<string>>();
 
 /**
- * Returns the name and tag of the image that the lab's containers run. Builds the image from this checkout if the Docker engine does not
- * have it yet.
+ * Returns the name and tag of the image that the lab's containers run. Builds the image from this checkout if
+ * the Docker engine does not have it yet.
  */
 export function ensureImage(tell: (line: string) => void, { hasSystemd = false } = {}): Promise<string> {
   const image =
@@ -62,8 +65,8 @@ async function build(tell: (line: string) => void, hasSystemd: boolean): Promise
     return image;
   tell(`building the image ${image}`);
   await buildImage(image, tell);
-  // Remove outdated images. Docker does not remove an image that a container uses. Images built in the last hour are also kept, because
-  // another checkout may be about to use them.
+  // Remove outdated images. Docker does not remove an image that a container uses. Images built in the last
+  // hour are also kept, because another checkout may be about to use them.
   const older = (await listImages(REPOSITORY, `${NAME_FORMAT}\t{{.CreatedSince}}`))
     .map((line) => line.split('\t'))
     .flatMap(([name = '', age = '']) =>
@@ -97,7 +100,9 @@ async function listImages(repository: string, format = NAME_FORMAT): Promise<str
   return (await docker('images', '--format', format, repository)).split('\n').filter(Boolean);
 }
 
-/** Hashes the names and contents of all source files, so that an edited checkout never runs from an old image. */
+/**
+ * Hashes the names and contents of all source files, so that an edited checkout never runs from an old image.
+ */
 async function sourceHash(): Promise<string> {
   const hash = createHash('sha256');
   for (const source of SOURCES) {

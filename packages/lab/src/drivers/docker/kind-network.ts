@@ -1,4 +1,7 @@
-/** Manages the Docker network `kind`. Each cluster joins it in addition to the private network on which its members find each other. */
+/**
+ * Manages the Docker network `kind`. Each cluster joins it in addition to the private network on which its
+ * members find each other.
+ */
 import { USUAL_MTU } from './core/engine.ts';
 import { KIND_NETWORK } from './containers.ts';
 import { docker, tryDocker } from './engine.ts';
@@ -17,8 +20,8 @@ export async function kindNetworkObstacle(nodes: readonly string[]): Promise<str
 }
 
 /**
- * Creates the Docker network named `kind`. It gets IPv6 if possible, because the kind tool would use this network too. Like kind, kubelab
- * never removes the network.
+ * Creates the Docker network named `kind`. It gets IPv6 if possible, because the kind tool would use this
+ * network too. Like kind, kubelab never removes the network.
  */
 export async function ensureKindNetwork(labNetwork: string): Promise<void> {
   const exists = async () => (await networkMtu(KIND_NETWORK)) !== undefined;

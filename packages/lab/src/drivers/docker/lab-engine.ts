@@ -29,8 +29,8 @@ export async function prepareEngine(lab: DriverLab, { isPodman, isRootless }: En
 }
 
 /**
- * Throws if the Docker engine cannot access the lab's folder. Without this check, the engine would mount an empty folder, and the lab's
- * components would wait forever for their certificates.
+ * Throws if the Docker engine cannot access the lab's folder. Without this check, the engine would mount an
+ * empty folder, and the lab's components would wait forever for their certificates.
  */
 export async function requireSharedFolder({ path }: LabFolder, image: string): Promise<void> {
   const options = ['--pull=never', '--network=none', `--security-opt=${WITHOUT_SELINUX_LABEL}`];
@@ -43,7 +43,10 @@ export async function requireSharedFolder({ path }: LabFolder, image: string): P
   );
 }
 
-/** Creates the lab's volumes in advance, because podman drops the labels of volumes that are created together with a container. */
+/**
+ * Creates the lab's volumes in advance, because podman drops the labels of volumes that are created together
+ * with a container.
+ */
 async function createVolumes(lab: DriverLab): Promise<void> {
   const labels = (await labLabels(lab)).flatMap((label) => ['--label', label]);
   const present = (await docker('volume', 'ls', '--quiet')).split('\n');
@@ -56,7 +59,10 @@ function volumesOf(plan: LabPlan): string[] {
   return [sharedVolumeName(plan), ...withData.flatMap((member) => ownVolumeNames(plan, member))];
 }
 
-/** Points the `docker` command at the engine that the lab was created on, even if the user's default has changed. */
+/**
+ * Points the `docker` command at the engine that the lab was created on, even if the user's default has
+ * changed.
+ */
 export async function useEngineOf(folder: LabFolder): Promise<void> {
   useNativePlatform();
   const endpoint = await readFile(endpointFile(folder), 'utf8').catch(ifMissing);

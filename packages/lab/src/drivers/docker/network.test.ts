@@ -8,8 +8,8 @@ import { onlyPrograms } from '../../testing/programs.ts';
 import { ensureNetwork } from './network.ts';
 
 /**
- * Columns: title; the default route's MTU; the engine's MTU; the existing lab network's MTU; whether the lab is running; the expected MTU
- * option of the new network.
+ * Columns: title; the default route's MTU; the engine's MTU; the existing lab network's MTU; whether the lab
+ * is running; the expected MTU option of the new network.
  */
 const cases = [
   ['sets no option for the default MTU', 1500, '', undefined, false, ''],

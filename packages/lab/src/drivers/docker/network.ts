@@ -12,7 +12,10 @@ const IPV6_MTU_MIN = 1280;
 /** An address from a documentation range, used to look up the default route. No packet is sent to it. */
 const EXAMPLE_ADDRESS = '198.51.100.1';
 
-/** Creates the lab's network. Its MTU is at most that of the default route, because a tunnel silently drops larger packets. */
+/**
+ * Creates the lab's network. Its MTU is at most that of the default route, because a tunnel silently drops
+ * larger packets.
+ */
 export async function ensureNetwork(lab: DriverLab): Promise<void> {
   const network = networkName(lab.plan);
   const [present, ofEngine, wayOut] = await Promise.all([
@@ -23,15 +26,16 @@ export async function ensureNetwork(lab: DriverLab): Promise<void> {
   const smallest = Math.min(USUAL_MTU, ofEngine ?? USUAL_MTU, wayOut?.mtu ?? USUAL_MTU);
   const mtu = hasIpv6(lab.plan) ? Math.max(IPV6_MTU_MIN, smallest) : smallest;
   if (present !== undefined) {
-    // If the network's MTU is too large, remove the network and recreate it. The removal fails if any of the lab's containers is running.
-    // Stopped containers join the new network when they start.
+    // If the network's MTU is too large, remove the network and recreate it. The removal fails if any of the
+    // lab's containers is running. Stopped containers join the new network when they start.
     const ifInUse = failingWith(/active endpoints|is being used|in use/);
     if (present <= mtu || (await docker('network', 'rm', network).catch(ifInUse)) === undefined) return;
   }
   await docker(
     'network',
     'create',
-    // Let the engine choose the IPv4 subnet. Specify the IPv6 subnet explicitly, because older engines cannot choose one.
+    // Let the engine choose the IPv4 subnet. Specify the IPv6 subnet explicitly, because older engines cannot
+    // choose one.
     ...(hasIpv6(lab.plan) ? ['--ipv6', '--subnet', memberCidrIpv6(lab.plan)] : []),
     ...(mtu < USUAL_MTU ? ['--opt', `${MTU_OPTION}=${mtu}`] : []),
     ...(await labLabels(lab)).flatMap((label) => ['--label', label]),

@@ -13,14 +13,16 @@ import { BEING_REMOVED, docker, NO_SUCH_OBJECT } from './engine.ts';
 import { ensureImage } from './image.ts';
 
 /**
- * The labels set on every Docker object of a lab. They hold the lab's name and folder on this machine, and an id that distinguishes the lab
- * from earlier labs with the same name.
+ * The labels set on every Docker object of a lab. They hold the lab's name and folder on this machine, and an
+ * id that distinguishes the lab from earlier labs with the same name.
  */
 export const LABELS = {
   lab: 'kubelab.lab',
   folder: 'kubelab.folder',
   id: 'kubelab.id',
-  /** These labels are set only on containers: the member's name, a hash of its arguments, and its settings. */
+  /**
+   * These labels are set only on containers: the member's name, a hash of its arguments, and its settings.
+   */
   member: 'kubelab.member',
   spec: 'kubelab.spec',
   startedWith: 'kubelab.started-with',
@@ -40,7 +42,10 @@ export const COMPOSE_LABELS = {
   service: 'com.docker.compose.service',
   folder: 'com.docker.compose.project.working_dir',
   files: 'com.docker.compose.project.config_files',
-  /** The value is `True` if `docker compose run` created the container, and `False` if it is a regular service container. */
+  /**
+   * The value is `True` if `docker compose run` created the container, and `False` if it is a regular service
+   * container.
+   */
   oneOff: 'com.docker.compose.oneoff',
 } as const;
 
@@ -54,8 +59,8 @@ export interface LabObject {
 }
 
 /**
- * Returns the lab's ID, which is a hash of its CA certificate. A lab that is recreated with the same name and folder has a new certificate,
- * and therefore a different ID.
+ * Returns the lab's ID, which is a hash of its CA certificate. A lab that is recreated with the same name and
+ * folder has a new certificate, and therefore a different ID.
  */
 export async function labId(folder: LabFolder): Promise<string> {
   const authority = await readFile(join(folder.path, 'pki/ca.crt'));
@@ -100,7 +105,10 @@ function rows(text: string, kind: LabObject['kind']): LabObject[] {
     });
 }
 
-/** Throws if the engine has objects from another lab with the same name, because they would be mistaken for this lab's objects. */
+/**
+ * Throws if the engine has objects from another lab with the same name, because they would be mistaken for
+ * this lab's objects.
+ */
 export async function refuseOtherLabs({ folder, plan }: DriverLab): Promise<void> {
   const own = await labId(folder);
   const name = machineName(plan);
@@ -113,7 +121,10 @@ export async function refuseOtherLabs({ folder, plan }: DriverLab): Promise<void
   );
 }
 
-/** Returns the image that the lab's existing containers use, if any. Reusing it avoids an image build after kubelab was updated. */
+/**
+ * Returns the image that the lab's existing containers use, if any. Reusing it avoids an image build after
+ * kubelab was updated.
+ */
 export async function imageInUse(plan: LabPlan): Promise<string | undefined> {
   return (
     await docker('inspect', '--format', '{{.Image}}', `${machineName(plan)}-images-1`).catch(
@@ -122,7 +133,10 @@ export async function imageInUse(plan: LabPlan): Promise<string | undefined> {
   )?.trim();
 }
 
-/** Removes this lab's containers, volumes and networks, and those of an orphaned lab with the same name. Returns how many were removed. */
+/**
+ * Removes this lab's containers, volumes and networks, and those of an orphaned lab with the same name.
+ * Returns how many were removed.
+ */
 export async function removeObjects(folder: LabFolder): Promise<number> {
   const ours = (await allObjects()).filter(
     (object) => object.folder === folder.path || (object.lab === folder.name && isOurs(object, folder)),
@@ -141,7 +155,10 @@ export async function removeObjects(folder: LabFolder): Promise<number> {
   return ours.length;
 }
 
-/** Reports whether the Docker object belongs to the lab in `folder`, or is orphaned because its own lab's `lab.json` no longer exists. */
+/**
+ * Reports whether the Docker object belongs to the lab in `folder`, or is orphaned because its own lab's
+ * `lab.json` no longer exists.
+ */
 function isOurs(object: LabObject, folder: LabFolder): boolean {
   try {
     return object.folder === folder.path || !pathExists(join(object.folder, 'lab.json'));
@@ -153,8 +170,9 @@ function isOurs(object: LabObject, folder: LabFolder): boolean {
 }
 
 /**
- * Makes the user the owner of files that containers wrote to the lab's folder as root. Examples are an interrupted upload and a
- * control-plane node's `/etc/kubernetes`. Only root can change owners, so this runs in a container.
+ * Makes the user the owner of files that containers wrote to the lab's folder as root. Examples are an
+ * interrupted upload and a control-plane node's `/etc/kubernetes`. Only root can change owners, so this runs
+ * in a container.
  */
 export async function takeFilesBack({ path }: LabFolder, labImage: string | undefined): Promise<void> {
   const parts: string[] = [];
@@ -174,7 +192,9 @@ export async function takeFilesBack({ path }: LabFolder, labImage: string | unde
   );
 }
 
-/** Lists the publisher among the containers that `filter` selects. Compose labs from before 0.7.0 have none. */
+/**
+ * Lists the publisher among the containers that `filter` selects. Compose labs from before 0.7.0 have none.
+ */
 export async function publisherContainers(
   filter: readonly string[],
   ...options: string[]

@@ -17,7 +17,10 @@ export interface OperatedContainer {
   readonly state: MemberState;
 }
 
-/** Stops, kills, pauses or resumes a container. Does nothing if the container is already in the requested state. */
+/**
+ * Stops, kills, pauses or resumes a container. Does nothing if the container is already in the requested
+ * state.
+ */
 export async function operateContainer(
   { id, member, state }: OperatedContainer,
   operation: 'stop' | 'kill' | 'pause' | 'resume',
@@ -30,7 +33,8 @@ export async function operateContainer(
   if ((operation === 'stop' || operation === 'kill') && isRunning && isNodeName(member)) await thawPods(id);
   if (operation === 'stop') await docker('stop', id);
   if (operation === 'kill' && isRunning) await docker('kill', id);
-  // `docker kill` only works on running containers. Use `docker stop` for a restarting container, which also prevents further restarts.
+  // `docker kill` only works on running containers. Use `docker stop` for a restarting container, which also
+  // prevents further restarts.
   if (operation === 'kill' && state === 'restarting') await docker('stop', '--time', '0', id);
 }
 
@@ -42,7 +46,10 @@ async function thawPods(container: string): Promise<void> {
   await docker('exec', container, 'sh', '-c', script, FREEZER).catch(harmless('a broken node must stop too'));
 }
 
-/** The nftables rules that isolate a node. Its pods can still reach each other, but no traffic enters or leaves the node. */
+/**
+ * The nftables rules that isolate a node. Its pods can still reach each other, but no traffic enters or
+ * leaves the node.
+ */
 const RULES =
   'add table inet kubelab_cut; delete table inet kubelab_cut; add table inet kubelab_cut; ' +
   'add chain inet kubelab_cut in { type filter hook prerouting priority -500; }; ' +
@@ -50,9 +57,9 @@ const RULES =
   'add rule inet kubelab_cut in iifname "eth*" drop; add rule inet kubelab_cut out oifname "eth*" drop';
 
 /**
- * Cuts a container off from the network. A node is isolated with firewall rules, because it must keep the address that its kubelet has
- * reported. Other containers are disconnected from the network. They may get a new address later, which is harmless because they are
- * reached by name.
+ * Cuts a container off from the network. A node is isolated with firewall rules, because it must keep the
+ * address that its kubelet has reported. Other containers are disconnected from the network. They may get a
+ * new address later, which is harmless because they are reached by name.
  */
 export async function cutContainer(
   container: string,
@@ -69,7 +76,8 @@ export async function reconnectContainer(
   { kind, name }: Pick<MemberPlan, 'kind' | 'name'>,
   network: string,
 ): Promise<void> {
-  // Add the table before deleting it, so that the command also succeeds on a restarted node, which has no such table.
+  // Add the table before deleting it, so that the command also succeeds on a restarted node, which has no
+  // such table.
   if (kind === 'node')
     return changeRules(container, 'add table inet kubelab_cut; delete table inet kubelab_cut');
   if (!(await isConnected(container, network)))
@@ -84,23 +92,23 @@ async function otherNetworks(container: string): Promise<string[]> {
 }
 
 /**
- * Applies nftables rules in a node's container. Does nothing if the node is down: a node that is marked as cut off gets its rules when it
- * starts.
+ * Applies nftables rules in a node's container. Does nothing if the node is down: a node that is marked as
+ * cut off gets its rules when it starts.
  */
 async function changeRules(container: string, rules: string): Promise<void> {
   const state = (await inspect(container, '{{.State.Status}}')).trim();
   if (state === 'running') await docker('exec', container, 'nft', rules);
   if (state !== 'paused') return;
-  // `docker exec` does not work in a paused container, so run `nft` in a temporary container that shares the paused container's network
-  // namespace.
+  // `docker exec` does not work in a paused container, so run `nft` in a temporary container that shares the
+  // paused container's network namespace.
   const beside = ['--network', `container:${container}`, '--cap-add', 'NET_ADMIN', '--entrypoint', 'nft'];
   const { image, labels } = await inspectContainer(container);
   await docker(...runHelper(labels?.[LABELS.folder]), ...beside, image, rules);
 }
 
 /**
- * Reports whether the container is connected to the network. Drivers must be idempotent, but the engine fails if a container is connected
- * or disconnected twice.
+ * Reports whether the container is connected to the network. Drivers must be idempotent, but the engine fails
+ * if a container is connected or disconnected twice.
  */
 async function isConnected(container: string, network: string): Promise<boolean> {
   const networks = await inspect(container, '{{json .NetworkSettings.Networks}}');
@@ -112,9 +120,9 @@ function inspect(container: string, format: string): Promise<string> {
 }
 
 /**
- * Records which containers are cut off from the network, using marker files. The engine cannot report this for a node, because the node's
- * packets are dropped inside its container. The files are in the lab's images folder, which both the CLI and the control service can
- * access.
+ * Records which containers are cut off from the network, using marker files. The engine cannot report this
+ * for a node, because the node's packets are dropped inside its container. The files are in the lab's images
+ * folder, which both the CLI and the control service can access.
  */
 export class CutMarks {
   readonly #folder: string;

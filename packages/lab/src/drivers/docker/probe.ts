@@ -24,8 +24,8 @@ import type { Probe } from '../driver.ts';
 
 const ANSWER_MS = 15_000;
 /**
- * How long to wait for an engine that is starting. Docker Desktop wakes from Resource Saver mode within ten seconds, but needs longer if it
- * has to start its virtual machine.
+ * How long to wait for an engine that is starting. Docker Desktop wakes from Resource Saver mode within ten
+ * seconds, but needs longer if it has to start its virtual machine.
  */
 export const WAKING_MS = 60_000;
 const RETRY_MS = 500;
@@ -33,7 +33,10 @@ const AS_JSON = ['--format', '{{json .}}'];
 
 export const THIS_HOST: Host = { platform: process.platform, release: release() };
 
-/** Identifies the engine. It waits up to `waitMs` for an engine that is starting, and calls `tell` if that takes noticeably long. */
+/**
+ * Identifies the engine. It waits up to `waitMs` for an engine that is starting, and calls `tell` if that
+ * takes noticeably long.
+ */
 export async function findEngine(waitMs = ANSWER_MS, tell?: (line: string) => void): Promise<Engine> {
   useNativePlatform();
   // A client that cannot print its version, such as Docker Desktop's stub in WSL, is as good as none.
@@ -61,9 +64,9 @@ export async function findEngine(waitMs = ANSWER_MS, tell?: (line: string) => vo
 }
 
 /**
- * Finds the container engine for a new lab. If the system's Docker is stopped or denies access, it tries rootless Docker, rootless podman
- * and rootful podman. This fallback is skipped if the user has chosen an engine. DOCKER_HOST is set to the first engine that works, for the
- * rest of this process.
+ * Finds the container engine for a new lab. If the system's Docker is stopped or denies access, it tries
+ * rootless Docker, rootless podman and rootful podman. This fallback is skipped if the user has chosen an
+ * engine. DOCKER_HOST is set to the first engine that works, for the rest of this process.
  */
 export async function discoverEngine(waitMs = ANSWER_MS, tell?: (line: string) => void): Promise<Engine> {
   const engine = await findEngine(waitMs, tell);
@@ -75,8 +78,8 @@ export async function discoverEngine(waitMs = ANSWER_MS, tell?: (line: string) =
     process.env.DOCKER_HOST = `unix://${socket}`;
     const other = await findEngine(waitMs, tell);
     if (obstacleOf(other) === undefined) return other;
-    // If a rootless engine is running, the user started it on purpose. Report why it cannot be used, rather than why the default engine
-    // cannot.
+    // If a rootless engine is running, the user started it on purpose. Report why it cannot be used, rather
+    // than why the default engine cannot.
     if (other.state === 'running' && other.mode === 'rootless') rejected ??= other;
   }
   delete process.env.DOCKER_HOST;
@@ -143,7 +146,10 @@ async function askEngine(endMs: number): Promise<EngineAnswers> {
   }
 }
 
-/** Returns the endpoint that the `docker` command uses: DOCKER_HOST if it is set, or else the current context's endpoint. */
+/**
+ * Returns the endpoint that the `docker` command uses: DOCKER_HOST if it is set, or else the current
+ * context's endpoint.
+ */
 export async function engineEndpoint(): Promise<string | undefined> {
   // podman and old clients have no contexts. A broken context also fails every other docker command.
   const context = () => tryRun(['docker', 'context', 'inspect', '--format', '{{.Endpoints.docker.Host}}']);
@@ -151,7 +157,8 @@ export async function engineEndpoint(): Promise<string | undefined> {
 }
 
 /**
- * Returns the reason why this container engine is unsupported. Returns undefined if it is supported, or if the user has disabled the check.
+ * Returns the reason why this container engine is unsupported. Returns undefined if it is supported, or if
+ * the user has disabled the check.
  */
 export function refusal(engine: Engine): Obstacle | undefined {
   return process.env[ANY_ENGINE] === '1' ? undefined : refusalOf(engine);
@@ -168,7 +175,9 @@ export async function probeDocker(): Promise<Probe> {
   return obstacle === undefined ? { ok: true } : { ok: false, why: obstacle.why };
 }
 
-/** Returns the socket path to mount into the image server. The path is on the machine where the engine runs. */
+/**
+ * Returns the socket path to mount into the image server. The path is on the machine where the engine runs.
+ */
 export async function engineSocket(): Promise<string> {
   if (process.env.DOCKER_SOCKET) return process.env.DOCKER_SOCKET;
   const isUsual = (await engineEndpoint()) === `unix://${USUAL_SOCKET}`;

@@ -14,8 +14,8 @@ import { LABELS, runHelper } from './objects.ts';
 import { CONTROLLER_SIGNALS } from './shared-container.ts';
 
 /**
- * Returns a `docker` command prefix for running a program with access to the container's volumes. It works even if the container is
- * stopped.
+ * Returns a `docker` command prefix for running a program with access to the container's volumes. It works
+ * even if the container is stopped.
  */
 export async function viaContainer(container: string, isRunning: boolean): Promise<string[]> {
   if (isRunning) return ['docker', 'exec', '--interactive', container];
@@ -118,7 +118,9 @@ export async function holdContainers(
   throw failed.reason;
 }
 
-/** Kills or starts the controller manager and the scheduler in a container that they share with other members. */
+/**
+ * Kills or starts the controller manager and the scheduler in a container that they share with other members.
+ */
 export async function signalControllers(container: string, order: 'kill' | 'start'): Promise<void> {
   // Send the signal with `docker exec`, because `docker kill --signal` would disable the restart policy.
   await docker('exec', container, 'sh', '-c', `kill -s ${CONTROLLER_SIGNALS[order].slice('SIG'.length)} 1`);

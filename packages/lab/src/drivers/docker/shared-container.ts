@@ -1,11 +1,16 @@
-/** In a light lab with the docker driver, the members that share a process run in a single container. Pure. */
+/**
+ * In a light lab with the docker driver, the members that share a process run in a single container. Pure.
+ */
 import { UsageError } from '@kubelab/component-base';
 import { describeMember } from '../../core/description.ts';
 import type { LabPlan, MemberPlan } from '../../core/plan.ts';
 
 export type MemberCommands = Readonly<Record<string, readonly string[]>>;
 
-/** The signals that a reset uses to kill and start the controller manager and the scheduler in a shared container. */
+/**
+ * The signals that a reset uses to kill and start the controller manager and the scheduler in a shared
+ * container.
+ */
 export const CONTROLLER_SIGNALS = { kill: 'SIGTTIN', start: 'SIGTTOU' } as const;
 
 const FLAG = '--members=';
@@ -14,7 +19,10 @@ export function sharedCommand(commands: MemberCommands): string[] {
   return ['shared-process', `${FLAG}${JSON.stringify(commands)}`];
 }
 
-/** Parses the member commands from a shared container's command line. Returns undefined for any other command line. */
+/**
+ * Parses the member commands from a shared container's command line. Returns undefined for any other command
+ * line.
+ */
 export function commandsIn([component, flag]: readonly string[]): MemberCommands | undefined {
   if (component !== 'shared-process' || flag === undefined) return undefined;
   return JSON.parse(flag.slice(FLAG.length)) as MemberCommands;
@@ -28,8 +36,8 @@ export function sharingWith(plan: LabPlan, member: MemberPlan): MemberPlan[] {
 }
 
 /**
- * Rejects an operation on one of several components that share a container. The engine can only act on the whole container, and the
- * container has no supervisor that could act on one component.
+ * Rejects an operation on one of several components that share a container. The engine can only act on the
+ * whole container, and the container has no supervisor that could act on one component.
  */
 export function refuseAlone(member: string): never {
   throw new UsageError(
@@ -43,8 +51,8 @@ export function requireOwnContainers(plan: LabPlan, members: readonly MemberPlan
 }
 
 /**
- * Wraps the log command `words` so that it prints only this component's lines. The component name is enough to select them, because a
- * shared container runs only one instance of each component.
+ * Wraps the log command `words` so that it prints only this component's lines. The component name is enough
+ * to select them, because a shared container runs only one instance of each component.
  */
 export function onlyLinesOf([component]: readonly string[], words: readonly string[]): string[] {
   return ['sh', '-c', '"$@" 2>&1 | grep --line-buffered -F "$0"', `"component":"${component}"`, ...words];

@@ -82,8 +82,8 @@ export async function signalHosted(node: string, member: string, signal: string)
 }
 
 /**
- * Kills the process of a static pod whose manifest was moved out of the kubelet's folder. It is not an error if the kubelet has already
- * stopped the process.
+ * Kills the process of a static pod whose manifest was moved out of the kubelet's folder. It is not an error
+ * if the kubelet has already stopped the process.
  */
 export async function killHosted(node: string, member: string): Promise<void> {
   try {
@@ -99,8 +99,8 @@ export async function moveManifest(
   kind: MemberKind,
   direction: 'away' | 'back',
 ): Promise<void> {
-  // Try both the `.yaml` and the `.json` file name, because the lab's plan is not available here. A manifest that has already been moved is
-  // not an error.
+  // Try both the `.yaml` and the `.json` file name, because the lab's plan is not available here. A manifest
+  // that has already been moved is not an error.
   const move =
     direction === 'away'
       ? '[ ! -e "manifests/$f" ] || mv "manifests/$f" .'

@@ -7,7 +7,8 @@
 program_folders='/bin /sbin /lib /lib32 /lib64 /libx32 /nix/store /gnu/store /var/lib/ca-certificates
   /usr/bin /usr/sbin /usr/lib /usr/lib32 /usr/lib64 /usr/libx32 /usr/libexec /usr/share /usr/include /usr/etc
   /usr/local/bin /usr/local/sbin /usr/local/lib /usr/local/lib64 /usr/local/libexec /usr/local/share'
-# These programs may be installed outside the folders above. In that case, the node sees only the program file, not its whole folder.
+# These programs may be installed outside the folders above. In that case, the node sees only the program
+# file, not its whole folder.
 programs='conmon containerd containerd-shim-runc-v2 crictl crio ctr docker docker-init docker-proxy dockerd
   helm ip ip6tables ipset iptables ipvsadm kubectl nft pinns runc'
 package_databases='/var/lib/alternatives /var/lib/apt /var/lib/dpkg /var/lib/pacman /var/lib/pam /var/lib/rpm /var/lib/ucf'
@@ -27,7 +28,8 @@ base$1"; }
 create_folders() { printf '%s\n' "${folders#?}" | tr '\n' '\0' | xargs -0 mkdir -p || must false "creating folders"; folders=; }
 need_folder() { [ -d "base$1" ] || must mkdir -p "base$1"; }
 
-# Recreates the symbolic links on the way to a host path, such as /bin -> usr/bin, and sets $real to the path without them.
+# Recreates the symbolic links on the way to a host path, such as /bin -> usr/bin, and sets $real to the path
+# without them.
 copy_links() {
   rest=$1 real=
   while [ -n "$rest" ]; do
@@ -97,7 +99,8 @@ for path in /root:700 /tmp:1777 /var/tmp:1777; do
 done
 must ln -s ../run ../run/lock base/var
 
-# Files that are not world-readable are left out, and so is the configuration of a cluster that runs on the host.
+# Files that are not world-readable are left out, and so is the configuration of a cluster that runs on the
+# host.
 # shellcheck disable=SC2086 # a list of words
 (cd /etc && find $etc_files \( -path ./kubernetes -o ! -type l ! -perm -o=r \) -prune -o -print0 2>/dev/null |
   tar -cf - --null --no-recursion -T - 2>/dev/null) | tar -xpf - --no-same-owner -C base-etc || must false "copying files of /etc"
@@ -110,7 +113,8 @@ awk -F: -v OFS=: '$3 < 1000 || $3 == 65534 { print $1, "x", $3, "" }' /etc/group
 [ -n "${KUBELAB_FOR_LESSONS:-}" ] ||
   (umask 337 && sed 's/:.*/:*:::::::/' passwd >shadow && echo 'root ALL=(ALL:ALL) ALL' >sudoers)
 printf '%s\n' "${servers:-}" >resolv.conf
-# The node follows the host's file from one start to the next, until the user edits its own. See hosts-file.ts.
+# The node follows the host's file from one start to the next, until the user edits its own. See
+# hosts-file.ts.
 { printf %s "${host_entry:-}"; cat /etc/hosts 2>/dev/null; } >hosts
 echo "$name" >hostname
 ln -s ../proc/self/mounts mtab
@@ -119,7 +123,8 @@ must cd ..
 layers=
 for path in $program_folders $package_databases ${XTABLES_LIBDIR:-}; do allow "$path"; done
 
-# kubelab is either installed in a node_modules folder, or runs from a checkout, which also has the user's other files.
+# kubelab is either installed in a node_modules folder, or runs from a checkout, which also has the user's
+# other files.
 own_code=$(readlink -f "$scripts/../../../../..")
 case $own_code in */node_modules/*) allow "${own_code%%/node_modules/*}/node_modules" ;; esac
 for part in packages node_modules proto dist package.json; do allow "$own_code/$part"; done
@@ -128,7 +133,8 @@ for part in packages node_modules proto dist package.json; do allow "$own_code/$
 # The node's command is Node.js.
 allow_program "${1:-}"
 for program in $programs; do allow_program "$(command -v "$program")"; done
-# Since version 1.2, runc starts itself from an overlay of its folder, which shows the mount point, not the mount.
+# Since version 1.2, runc starts itself from an overlay of its folder, which shows the mount point, not the
+# mount.
 runc=$(readlink -f "$(command -v runc)")
 [ ! -f "base$runc" ] || must cp -p "$runc" "base$runc"
 

@@ -1,13 +1,16 @@
 #!/bin/sh
-# Sourced by init.sh. It moves the node into the cgroup $cgroup, so that limits, pause and kill apply to everything on the node. If the
-# machine does not allow that, the node runs without cgroups. $KUBELAB_CONTROLLERS limits the cgroup v2 controllers that are enabled.
-# $KUBELAB_OWN_CGROUPS is set if the cgroup that the node enters will be the root of its cgroup namespace: see own-cgroups.sh.
+# Sourced by init.sh. It moves the node into the cgroup $cgroup, so that limits, pause and kill apply to
+# everything on the node. If the machine does not allow that, the node runs without cgroups.
+# $KUBELAB_CONTROLLERS limits the cgroup v2 controllers that are enabled.
+# $KUBELAB_OWN_CGROUPS is set if the cgroup that the node enters will be the root of its cgroup namespace: see
+# own-cgroups.sh.
 # shellcheck disable=SC2154 # the script that sources this one sets some variables
 root=/sys/fs/cgroup
 lab_cgroup=${cgroup%/*}
 
-# Raises the CPU weight of the lab's cgroup. By default, all of the lab's nodes together get the same CPU share as a single process or
-# session in the root cgroup. On a busy machine, the nodes would then starve and become NotReady.
+# Raises the CPU weight of the lab's cgroup. By default, all of the lab's nodes together get the same CPU
+# share as a single process or session in the root cgroup. On a busy machine, the nodes would then starve and
+# become NotReady.
 share_cpu() { # file, weight of one node, maximum weight
   [ -f "$1" ] || return 0
   weight=0
@@ -21,7 +24,8 @@ enter_v2() {
   type=$(cat $root/cgroup.type 2>/dev/null)
   case ${type:-domain} in domain) ;; *) problem="the cgroup at $root has the type \"$type\""; return ;; esac
   in_root=$(is_in_root '^0::/$' && echo yes)
-  # A process cannot enter a cgroup that passes controllers to its children, as that of the node's last run does.
+  # A process cannot enter a cgroup that passes controllers to its children, as that of the node's last run
+  # does.
   [ -z "${KUBELAB_OWN_CGROUPS:-}" ] || find "$root/$cgroup/init" -depth -type d -exec rmdir {} + 2>/dev/null
   if ! { mkdir -p "$root/$cgroup/init" && echo $$ > "$root/$cgroup/init/cgroup.procs"; } 2>/dev/null; then
     rmdir "$root/$cgroup/init" "$root/$cgroup" 2>/dev/null
@@ -66,8 +70,8 @@ fi
 
 if [ -n "$problem" ]; then
   echo "lacks cgroups $problem"
-  # runc does not start without a cgroup file system, but its rootless mode accepts a read-only one. Mounting from a new cgroup namespace
-  # keeps the options of the machine's own mount unchanged.
+  # runc does not start without a cgroup file system, but its rootless mode accepts a read-only one. Mounting
+  # from a new cgroup namespace keeps the options of the machine's own mount unchanged.
   [ -f $root/cgroup.controllers ] || must unshare --cgroup mount -t cgroup2 cgroup2 $root
   must mount -o remount,bind,ro $root
 fi

@@ -35,7 +35,10 @@ import { ownMountsOf, storedFiles } from './node-files.ts';
 import { nodeCgroup } from './node-spec.ts';
 import { hostedStatus, placeManifest } from './static-pods.ts';
 
-/** Runs nodes in Linux namespaces, each with an engine of its own. The other members are processes of this machine. */
+/**
+ * Runs nodes in Linux namespaces, each with an engine of its own. The other members are processes of this
+ * machine.
+ */
 export class NetnsDriver extends ProcessDriver {
   async prepare(lab: DriverLab): Promise<void> {
     const { plan } = lab;
@@ -70,7 +73,8 @@ export class NetnsDriver extends ProcessDriver {
   override async stop(lab: DriverLab, member: MemberPlan): Promise<void> {
     if (member.host === undefined) return super.stop(lab, member);
     await moveManifestAway(lab, member, await this.#onHost(lab, member));
-    // Wait for the pod to stop. The kubelet notices the missing manifest at its next sync, and the pod then has its grace period to exit.
+    // Wait for the pod to stop. The kubelet notices the missing manifest at its next sync, and the pod then
+    // has its grace period to exit.
     for (let tries = 0; tries < 100 && (await this.#pidOf(lab, member)) !== undefined; tries++)
       await delay(200);
   }
@@ -125,7 +129,10 @@ export class NetnsDriver extends ProcessDriver {
     if (pid !== undefined) process.kill(pid, signal);
   }
 
-  /** Returns a function that wraps a command to run on this static pod's node, or undefined while that node is down. */
+  /**
+   * Returns a function that wraps a command to run on this static pod's node, or undefined while that node is
+   * down.
+   */
   async #onHost(lab: DriverLab, member: MemberPlan): Promise<OnNode | undefined> {
     const node = findMember(lab.plan, member.host ?? '');
     const isUp = node !== undefined && (await super.status(lab)).get(node.name)?.state === 'running';
@@ -167,7 +174,8 @@ export class NetnsDriver extends ProcessDriver {
   async renewNetwork({ plan }: DriverLab, node: MemberPlan): Promise<void> {
     const namespace = nodeNamespace(plan, node);
     await killRemainingProcesses(namespace);
-    // The kernel removes a deleted namespace's devices in the background, so delete the veth first to free its name on the bridge.
+    // The kernel removes a deleted namespace's devices in the background, so delete the veth first to free
+    // its name on the bridge.
     await run(['ip', '-n', namespace, 'link', 'delete', 'eth0']).catch(ifNoLink);
     await deleteNamespace(namespace);
     await ensureAll(nodeCommands(plan, node));
@@ -185,7 +193,8 @@ export class NetnsDriver extends ProcessDriver {
   override async reconnect(lab: DriverLab, member: MemberPlan): Promise<void> {
     if (member.kind !== 'node') return super.reconnect(lab, member);
     const link = lab.plan.joined?.link;
-    // For a remote node, set up the link to the lab again, because the interface lost its routes when it went down.
+    // For a remote node, set up the link to the lab again, because the interface lost its routes when it went
+    // down.
     if (link === undefined) await run(portCommand(lab.plan, member, true));
     else await prepareRemoteNode(lab.plan, member, link);
     await rm(lab.folder.cutFile(member.name), { force: true });
@@ -199,8 +208,8 @@ export class NetnsDriver extends ProcessDriver {
   ): Promise<readonly string[]> {
     const pid = (await super.status(lab)).get(node.name)?.pid;
     if (pid === undefined) throw new Error(`${node.name} is not running`);
-    // Reach the node's Docker socket through /proc/<pid>/root. The path must use /run, because the /var/run symlink would lead to the
-    // host's engine.
+    // Reach the node's Docker socket through /proc/<pid>/root. The path must use /run, because the /var/run
+    // symlink would lead to the host's engine.
     return ['docker', '-H', `unix:///proc/${await firstProcess(pid)}/root${socket}`, ...args];
   }
 
@@ -243,7 +252,8 @@ export class NetnsDriver extends ProcessDriver {
   async destroy(lab: DriverLab): Promise<void> {
     const { plan } = lab;
     await this.stopAll(lab);
-    // Do not delete network namespaces that belong to another lab. Earlier versions allowed labs with the same name in two home folders.
+    // Do not delete network namespaces that belong to another lab. Earlier versions allowed labs with the
+    // same name in two home folders.
     if (await isOfOtherLab(plan)) return;
     for (const node of membersOf(plan, 'node')) {
       await killRemainingProcesses(nodeNamespace(plan, node));
@@ -256,7 +266,8 @@ export class NetnsDriver extends ProcessDriver {
       for (const node of plan.members) await deleteNamespace(nodeNamespace(plan, node));
       return;
     }
-    // Delete the veth from inside the lab's namespace, because by now another lab may have a host interface with the same name.
+    // Delete the veth from inside the lab's namespace, because by now another lab may have a host interface
+    // with the same name.
     await run(['ip', '-n', networkNames(plan).switch, 'link', 'delete', 'host']).catch(ifNoLink);
     for (const namespace of namespacesOf(plan)) await deleteNamespace(namespace);
     await removeHostRules(plan);
@@ -264,8 +275,8 @@ export class NetnsDriver extends ProcessDriver {
 }
 
 /**
- * Throws if another lab has already created the host interface for this lab's subnet. That can happen if labs in different home folders
- * start at the same time, because they do not see each other's plans.
+ * Throws if another lab has already created the host interface for this lab's subnet. That can happen if labs
+ * in different home folders start at the same time, because they do not see each other's plans.
  */
 async function requireOwnUplink(plan: LabPlan): Promise<void> {
   const names = networkNames(plan);
@@ -277,8 +288,8 @@ async function requireOwnUplink(plan: LabPlan): Promise<void> {
 }
 
 /**
- * Reports whether the network namespaces named after this lab actually belong to another lab with the same name. That is the case if their
- * bridge is not connected to this lab's interface on the host.
+ * Reports whether the network namespaces named after this lab actually belong to another lab with the same
+ * name. That is the case if their bridge is not connected to this lab's interface on the host.
  */
 async function isOfOtherLab(plan: LabPlan): Promise<boolean> {
   if (plan.joined !== undefined) return false;
@@ -304,10 +315,11 @@ async function linkOf(ip: readonly string[], name: string): Promise<Link | undef
 }
 
 /**
- * Checks whether the network namespaces belong to another lab with the same name. Earlier versions of kubelab allowed such labs in
- * different home folders.
+ * Checks whether the network namespaces belong to another lab with the same name. Earlier versions of kubelab
+ * allowed such labs in different home folders.
  *
- * Throws if the other lab is running. If it is stopped, deletes the namespaces; that lab recreates them when it starts.
+ * Throws if the other lab is running. If it is stopped, deletes the namespaces; that lab recreates them when
+ * it starts.
  */
 async function requireOwnNamespaces({ folder, plan }: DriverLab): Promise<void> {
   if (!(await isOfOtherLab(plan))) return;
@@ -341,8 +353,8 @@ async function detachLoopDevices(lab: DriverLab, node: MemberPlan): Promise<void
   // Block volumes need the losetup of util-linux, so there are none without it.
   const listed = await run(list).catch(failingWith(NOT_INSTALLED, /BusyBox/));
   for (const [, device = '', inode, file = ''] of listed?.matchAll(/^(\S+) +(\d+) +(.+?) *$/gm) ?? []) {
-    // After the node has exited, the kernel reports the backing file's path relative to the folder that was mounted. So look for the file
-    // in each folder that the node mounted.
+    // After the node has exited, the kernel reports the backing file's path relative to the folder that was
+    // mounted. So look for the file in each folder that the node mounted.
     const folders = [data, join(data, 'kubelet'), join(data, 'plugins'), ...own];
     const paths = folders.map((folder) => join(folder, file.replace(`${KUBELET_DIR}/`, '')));
     const found = await Promise.all(
@@ -373,7 +385,10 @@ async function killRemainingProcesses(namespace: string): Promise<void> {
   }
 }
 
-/** Returns the host pid of the node's PID 1, which is the child of the `unshare` process that the supervisor started. */
+/**
+ * Returns the host pid of the node's PID 1, which is the child of the `unshare` process that the supervisor
+ * started.
+ */
 async function firstProcess(unsharePid: number): Promise<string> {
   const children =
     (await readFile(`/proc/${unsharePid}/task/${unsharePid}/children`, 'utf8').catch(

@@ -39,12 +39,12 @@ function inFamily(family: Family, ports: readonly OpenPort[]): OpenPort[] {
 const LOCAL_INTERFACES = ['lo', 'kubelab*', 'docker0', 'br-*'];
 
 /**
- * Returns the host's nftables rules. The rules let nodes reach external networks through the host, and stop other machines from connecting
- * to the lab's addresses. They do not affect `--listen`, published ports or connections from joined nodes, because those use the host's
- * addresses.
+ * Returns the host's nftables rules. The rules let nodes reach external networks through the host, and stop
+ * other machines from connecting to the lab's addresses. They do not affect `--listen`, published ports or
+ * connections from joined nodes, because those use the host's addresses.
  *
- * The rules are in their own table, so that they can be removed completely. A packet that this table drops stays dropped, even if the
- * host's firewall accepts it.
+ * The rules are in their own table, so that they can be removed completely. A packet that this table drops
+ * stays dropped, even if the host's firewall accepts it.
  *
  * If `onlyOpen` is given, the lab can connect to no other port of the host.
  */
@@ -62,13 +62,14 @@ export function hostRules(plan: LabPlan, onlyOpen?: readonly OpenPort[]): string
     ...LOCAL_INTERFACES.map((name) => `    iifname "${name}" return`),
     '    drop',
     '  }',
-    // Input is filtered too, because the registry and the control plane listen on host addresses, and Linux accepts packets for those
-    // addresses on any interface.
+    // Input is filtered too, because the registry and the control plane listen on host addresses, and Linux
+    // accepts packets for those addresses on any interface.
     '  chain input {',
     '    type filter hook input priority -150;',
     `    ${family} daddr ${cidr} jump inbound`,
     '  }',
-    // Clamps the TCP MSS to the route's MTU in both directions, because a tunnel silently drops larger packets.
+    // Clamps the TCP MSS to the route's MTU in both directions, because a tunnel silently drops larger
+    // packets.
     '  chain forward {',
     '    type filter hook forward priority -150;',
     ...['saddr', 'daddr'].map(
@@ -105,7 +106,10 @@ export function nftTable(table: string, lines: readonly string[]): string {
   return [`table ${table}`, `delete table ${table}`, `table ${table} {`, ...lines, '}\n'].join('\n');
 }
 
-/** A minimal ruleset that tests for nftables support. If `hostRules` fails but this is accepted, the failure has another cause. */
+/**
+ * A minimal ruleset that tests for nftables support. If `hostRules` fails but this is accepted, the failure
+ * has another cause.
+ */
 export const NFT_TRIAL =
   'add table ip kubelab; add chain ip kubelab out { type nat hook postrouting priority 100; }; ' +
   'add rule ip kubelab out ct status dnat masquerade';
@@ -141,8 +145,9 @@ export function masqueradeRule(cidr: string): string[] {
 }
 
 /**
- * Returns the iptables chains that accept what the lab needs, and what Docker or a host firewall would otherwise
- * drop: connections to `ports`, and traffic through the host. The host's firewall decides about all other ports.
+ * Returns the iptables chains that accept what the lab needs, and what Docker or a host firewall would
+ * otherwise drop: connections to `ports`, and traffic through the host. The host's firewall decides about all
+ * other ports.
  */
 export function acceptChains(plan: LabPlan, program: string, ports: readonly OpenPort[]): OwnChain[] {
   const { uplink } = networkNames(plan);

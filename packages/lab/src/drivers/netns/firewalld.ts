@@ -1,7 +1,7 @@
 /**
- * firewalld rejects packets whatever other rules say, and cannot get a new zone or policy without a reload, which
- * would discard its runtime settings. So the lab's interface joins the trusted zone, and the lab's own rules close
- * the host's ports again, apart from those that the default zone opens.
+ * firewalld rejects packets whatever other rules say, and cannot get a new zone or policy without a reload,
+ * which would discard its runtime settings. So the lab's interface joins the trusted zone, and the lab's own
+ * rules close the host's ports again, apart from those that the default zone opens.
  */
 import { readFile } from 'node:fs/promises';
 import { ifMissing } from '@kubelab/component-base/errors';
@@ -49,6 +49,7 @@ export async function joinTrustedZone(device: string): Promise<void> {
 }
 
 export async function leaveTrustedZone(device: string): Promise<void> {
-  // This fails if firewalld is not running or the interface is not in the zone, and then there is nothing to undo.
+  // This fails if firewalld is not running or the interface is not in the zone, and then there is nothing to
+  // undo.
   await tryRun(['firewall-cmd', '--zone=trusted', `--remove-interface=${device}`]);
 }

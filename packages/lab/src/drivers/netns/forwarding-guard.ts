@@ -1,7 +1,7 @@
 /**
- * The firewall rules that keep the host from becoming a router while labs use its forwarding. All labs share them.
- * From the guarded interfaces, the host forwards only replies, and connections that the administrator has
- * redirected to a lab.
+ * The firewall rules that keep the host from becoming a router while labs use its forwarding. All labs share
+ * them. From the guarded interfaces, the host forwards only replies, and connections that the administrator
+ * has redirected to a lab.
  */
 import { changeChains, findNatTool, ifNoRule, iptablesVariants, listRules } from '../../iptables.ts';
 import { run } from '../../run.ts';
@@ -23,8 +23,8 @@ function nftGuard(names: readonly string[], bridges: readonly string[]): string 
 }
 
 /**
- * Guards these interfaces, and no others. Returns a command that succeeds while the guard is in place, or undefined
- * if the host has neither nftables nor iptables.
+ * Guards these interfaces, and no others. Returns a command that succeeds while the guard is in place, or
+ * undefined if the host has neither nftables nor iptables.
  */
 export async function addGuard(names: readonly string[]): Promise<string[] | undefined> {
   // With br_netfilter, the frames that a bridge passes between its own ports go through these rules too.

@@ -16,7 +16,9 @@ for name in kubelab1 kubelab2 lan owned; do
 done
 echo 1 >/proc/sys/net/ipv4/conf/owned/forwarding`;
 
-/** `state` has the settings of the host, the LAN and the owner's interface, and then the guarded interfaces. */
+/**
+ * `state` has the settings of the host, the LAN and the owner's interface, and then the guarded interfaces.
+ */
 const PRELUDE = `
   import assert from 'node:assert/strict';
   import { execSync } from 'node:child_process';

@@ -1,13 +1,13 @@
 /**
  * The host's IPv4 forwarding, which pods need to reach other machines.
  *
- * kubelab never sets `ip_forward`. That would make the host a router, and Docker only sets its FORWARD policy to
- * DROP if it finds the setting off. While it is off, running labs turn on forwarding for single interfaces
+ * kubelab never sets `ip_forward`. That would make the host a router, and Docker only sets its FORWARD policy
+ * to DROP if it finds the setting off. While it is off, running labs turn on forwarding for single interfaces
  * instead, behind a guard that lets only replies through.
  *
- * Linux treats any value but 0 as "on", so these interfaces get the value `OURS`. The kernel thereby records what
- * to undo, even if a lab is killed. If another program sets `ip_forward`, the kernel overwrites all the values, and
- * the labs remove their guard.
+ * Linux treats any value but 0 as "on", so these interfaces get the value `OURS`. The kernel thereby records
+ * what to undo, even if a lab is killed. If another program sets `ip_forward`, the kernel overwrites all the
+ * values, and the labs remove their guard.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { access, constants } from 'node:fs/promises';
@@ -25,7 +25,9 @@ const INTERFACES = '/proc/sys/net/ipv4/conf';
 const OURS = '2';
 
 const CHECK_MS = 1000;
-/** How often to check that the guard has not been removed, as by `nft flush ruleset`. This starts a process. */
+/**
+ * How often to check that the guard has not been removed, as by `nft flush ruleset`. This starts a process.
+ */
 const CHECKS_PER_GUARD_CHECK = 5;
 
 const isUplink = (name: string) => /^kubelab\d+$/.test(name);
@@ -50,7 +52,10 @@ function change(names: readonly string[], from: string, to: string): void {
     if (settingOf(name) === from) unlessGone(() => writeFileSync(`${INTERFACES}/${name}/forwarding`, to));
 }
 
-/** Returns the interfaces that labs have turned on, and those that are off although replies can arrive on them. */
+/**
+ * Returns the interfaces that labs have turned on, and those that are off although replies can arrive on
+ * them.
+ */
 function readInterfaces(): { ours: string[]; off: string[] } {
   const addressed = Object.entries(networkInterfaces())
     .filter(([, list]) => list?.some(({ family, internal }) => family === 'IPv4' && !internal))
@@ -90,7 +95,9 @@ export async function releaseForwarding(plan: LabPlan): Promise<void> {
   await updateForwarding(plan, false);
 }
 
-/** Keeps the lab's traffic forwarded while interfaces and settings change. Returns a function that ends this. */
+/**
+ * Keeps the lab's traffic forwarded while interfaces and settings change. Returns a function that ends this.
+ */
 export function keepForwarding(
   { clock, log }: Pick<Surroundings, 'clock' | 'log'>,
   plan: LabPlan,

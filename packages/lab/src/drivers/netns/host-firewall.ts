@@ -1,6 +1,6 @@
 /**
- * Adds and removes a lab's firewall rules on the host, using nftables or else iptables. If neither is available, the lab runs without
- * rules.
+ * Adds and removes a lab's firewall rules on the host, using nftables or else iptables. If neither is
+ * available, the lab runs without rules.
  */
 import { once } from 'node:events';
 import { createServer } from 'node:net';
@@ -76,7 +76,8 @@ async function acceptTraffic(plan: LabPlan, program: string, ports: readonly Ope
 
     const change = { add: acceptChains(plan, program, ports), rules: earlierRules(plan, listed) };
     return changeChains(tool, listed, change).catch((error: unknown) => {
-      // A kernel with nftables may lack the modules of iptables. That only matters if iptables blocks something.
+      // A kernel with nftables may lack the modules of iptables. That only matters if iptables blocks
+      // something.
       if (listed.some((rule) => / (DROP|REJECT)\b/.test(rule))) throw error;
     });
   }

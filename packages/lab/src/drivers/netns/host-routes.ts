@@ -7,8 +7,8 @@ import { guardedRouteCommands } from './network.ts';
 const CHECK_MS = 1000;
 
 /**
- * Keeps the host routes to pods and Services pointing at a running node, and removes them while another route, such
- * as a VPN's, covers their ranges. Returns a function that stops this.
+ * Keeps the host routes to pods and Services pointing at a running node, and removes them while another
+ * route, such as a VPN's, covers their ranges. Returns a function that stops this.
  */
 export function keepHostRoutes(
   { clock, log }: { readonly clock: Clock; readonly log: Logger },
@@ -43,7 +43,9 @@ export function keepHostRoutes(
   };
 }
 
-/** Chooses the node to route through: the current node if it is still up, or else the first node that is up. */
+/**
+ * Chooses the node to route through: the current node if it is still up, or else the first node that is up.
+ */
 export function routeNode(
   nodes: readonly MemberPlan[],
   via: string,

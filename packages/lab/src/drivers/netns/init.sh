@@ -1,5 +1,6 @@
 #!/bin/sh
-# The first process of a node with the netns driver. It sets up the node's environment, and then execs the node's init process.
+# The first process of a node with the netns driver. It sets up the node's environment, and then execs the
+# node's init process.
 # Usage: init.sh NAME CGROUP DATA HIDDEN COMMAND...
 name=$1; cgroup=$2; data=$3; hidden=$4; shift 4
 
@@ -8,7 +9,8 @@ umask 022
 hostname "$name"
 mount --make-rprivate /
 
-# Use the host's name servers. systemd-resolved's stub address only works on the host, so use its upstream servers instead.
+# Use the host's name servers. systemd-resolved's stub address only works on the host, so use its upstream
+# servers instead.
 names=/etc/resolv.conf
 if grep -q '^nameserver *127\.' "$names" && [ -f /run/systemd/resolve/resolv.conf ]; then
   names=/run/systemd/resolve/resolv.conf

@@ -1,13 +1,17 @@
 /**
- * Links between the lab's bridge and nodes on other machines. Each link has a VXLAN device at both ends and carries the traffic of one
- * node. The lab's network is therefore a star, in which a remote node has an address like any other node.
+ * Links between the lab's bridge and nodes on other machines. Each link has a VXLAN device at both ends and
+ * carries the traffic of one node. The lab's network is therefore a star, in which a remote node has an
+ * address like any other node.
  */
 import type { NodeLink } from '../../core/joining.ts';
 import type { JoinedLab, LabPlan } from '../../core/plan.ts';
 import { CommandError, ensureAll, failingWith, run } from '../../run.ts';
 import { networkNames } from './network.ts';
 
-/** The VXLAN port that Linux and flannel use by default. Firewalls between the machines must allow traffic on this port. */
+/**
+ * The VXLAN port that Linux and flannel use by default. Firewalls between the machines must allow traffic on
+ * this port.
+ */
 const VXLAN_PORT = '8472';
 /** The same MTU as the lab's other nodes. Packets that become too large when encapsulated are fragmented. */
 const MTU = '1500';
@@ -24,8 +28,8 @@ export function ifNoLink(error: unknown): undefined {
 const deviceOf = (vni: number) => `kubelab${vni}`;
 
 /**
- * Creates a link's VXLAN device if it is missing. The device is created in the host's network namespace, so that its encapsulated packets
- * use the host's network, and is then moved to `namespace`.
+ * Creates a link's VXLAN device if it is missing. The device is created in the host's network namespace, so
+ * that its encapsulated packets use the host's network, and is then moved to `namespace`.
  */
 export async function ensureLink({ vni, remote }: LinkEnd, namespace: string, name: string): Promise<void> {
   if ((await run(['ip', '-n', namespace, 'link', 'show', name]).catch(ifNoLink)) !== undefined) return;
@@ -45,8 +49,8 @@ export async function ensureLink({ vni, remote }: LinkEnd, namespace: string, na
 }
 
 /**
- * Creates a VXLAN device for each of `links` and attaches it to the lab's bridge. Deletes all other VXLAN devices in the bridge's network
- * namespace.
+ * Creates a VXLAN device for each of `links` and attaches it to the lab's bridge. Deletes all other VXLAN
+ * devices in the bridge's network namespace.
  */
 export async function applyLinks(plan: LabPlan, links: readonly NodeLink[]): Promise<void> {
   const { switch: bridge } = networkNames(plan);

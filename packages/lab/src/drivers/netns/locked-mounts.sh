@@ -1,6 +1,6 @@
 #!/bin/sh
-# Sourced by own-files.sh. In a user namespace, inherited mounts are locked, and a folder that contains a locked
-# mount cannot be the lower layer of an overlay. Each of its entries needs its own overlay instead.
+# Sourced by own-files.sh. In a user namespace, inherited mounts are locked, and a folder that contains a
+# locked mount cannot be the lower layer of an overlay. Each of its entries needs its own overlay instead.
 
 can_be_layer() { [ -z "$in_user_namespace" ] || { mount --bind "$1" lower 2>/dev/null && umount lower; }; }
 

@@ -5,9 +5,10 @@ import { hostAddress, type LabPlan, machineName, type MemberPlan, membersOf } fr
 import { ROUTE_METRIC, unlessCovered } from '../other-routes.ts';
 
 /**
- * The network of a `netns` lab consists of a bridge, one veth to the host that carries the control plane's addresses, and one veth to each
- * node's namespace. The bridge is in a separate namespace, because the engine's FORWARD rules would drop its frames in the host's
- * namespace. This module only builds the commands. Pure.
+ * The network of a `netns` lab consists of a bridge, one veth to the host that carries the control plane's
+ * addresses, and one veth to each node's namespace. The bridge is in a separate namespace, because the
+ * engine's FORWARD rules would drop its frames in the host's namespace. This module only builds the commands.
+ * Pure.
  */
 export interface NetworkNames {
   /** The namespace that holds the bridge. */
@@ -67,8 +68,8 @@ export function uplinkCommands(plan: LabPlan): string[][] {
 }
 
 /**
- * Returns the command that assigns an IPv6 address. Duplicate address detection is disabled, because the plan gives each member a unique
- * address.
+ * Returns the command that assigns an IPv6 address. Duplicate address detection is disabled, because the plan
+ * gives each member a unique address.
  */
 function ipv6Address(namespace: readonly string[], device: string, address: string): string[] {
   return ['ip', ...namespace, '-6', 'address', 'replace', address, 'dev', device, 'nodad'];
@@ -112,8 +113,8 @@ export function portCommand(plan: LabPlan, node: MemberPlan, isJoined: boolean):
 }
 
 /**
- * Returns the commands that add host routes to the pod and Service CIDRs via `node`, so that this traffic does not take the default route.
- * If several labs use the same CIDRs, the first lab gets the traffic.
+ * Returns the commands that add host routes to the pod and Service CIDRs via `node`, so that this traffic
+ * does not take the default route. If several labs use the same CIDRs, the first lab gets the traffic.
  */
 export function routeCommands(
   plan: LabPlan,
@@ -129,7 +130,10 @@ export function routeCommands(
   });
 }
 
-/** Like `routeCommands`, but leaves out a range that another of the host's routes covers, and prints that route. */
+/**
+ * Like `routeCommands`, but leaves out a range that another of the host's routes covers, and prints that
+ * route.
+ */
 export function guardedRouteCommands(...args: Parameters<typeof routeCommands>): string[][] {
   return routeCommands(...args).map((words) => {
     const [, , , cidr = ''] = words;

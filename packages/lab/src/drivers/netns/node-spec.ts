@@ -29,8 +29,8 @@ export function nodeCgroup(lab: DriverLab, node: MemberPlan): string {
 }
 
 /**
- * Runs a node in its own network, PID, mount and UTS namespaces, with its own root file system. The network namespace already exists. When
- * the node's first process exits, the kernel kills all the others.
+ * Runs a node in its own network, PID, mount and UTS namespaces, with its own root file system. The network
+ * namespace already exists. When the node's first process exits, the kernel kills all the others.
  */
 export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
   const { folder, plan } = lab;
@@ -40,7 +40,8 @@ export function nodeProcess(lab: DriverLab, node: MemberPlan): ProcessSpec {
   const hasOwnCgroups = plan.cni === 'none';
   const parent = `--cgroup-parent=/${hasOwnCgroups ? 'node' : cgroup}`;
   const entry = kubelabCommand([...memberCommand(plan, node, paths), parent]);
-  // Hide the lab's folder from worker nodes. Control-plane nodes need it, because it holds the files of their static pods.
+  // Hide the lab's folder from worker nodes. Control-plane nodes need it, because it holds the files of their
+  // static pods.
   const hidden = controlPlaneNodes(plan).has(node.name) ? '' : folder.path;
   const start = nodeEntry({
     name: node.name,

@@ -1,8 +1,8 @@
 #!/bin/sh
-# Runs in a new cgroup namespace, whose root is the cgroup that init.sh has entered. It makes that cgroup the root of each mounted hierarchy,
-# as in a container, and then runs COMMAND in the cgroup "node" below it.
-# CNI plugins mount cgroup2 and attach programs to its root. In the host's cgroup namespace, that would reset the host's mount options and
-# affect the host's processes.
+# Runs in a new cgroup namespace, whose root is the cgroup that init.sh has entered. It makes that cgroup the
+# root of each mounted hierarchy, as in a container, and then runs COMMAND in the cgroup "node" below it.
+# CNI plugins mount cgroup2 and attach programs to its root. In the host's cgroup namespace, that would reset
+# the host's mount options and affect the host's processes.
 # Usage: own-cgroups.sh CGROUP COMMAND...
 must() { "$@" || { echo "error: cannot set up the node's own cgroups: $* failed" >&2; exit 1; }; }
 

@@ -8,8 +8,8 @@ import { suite, test } from 'node:test';
 const skip = spawnSync('unshare', ['--mount', 'true']).status !== 0 && 'mount namespaces need root';
 
 /**
- * A shell script that sets up a test host. Its home folder "my, home" is a separate file system, and has a checkout
- * of kubelab. It defines the function `node NAME SCRIPT`, which starts a node and runs SCRIPT on it.
+ * A shell script that sets up a test host. Its home folder "my, home" is a separate file system, and has a
+ * checkout of kubelab. It defines the function `node NAME SCRIPT`, which starts a node and runs SCRIPT on it.
  */
 const MACHINE = `
 set -e
@@ -24,7 +24,10 @@ node() {
 home=. options= script=$checkout/packages/lab/src/drivers/netns/own-files.sh
 `;
 
-/** Creates marker files on temporary mounts in the test's own mount namespace, so that the real host is not changed. */
+/**
+ * Creates marker files on temporary mounts in the test's own mount namespace, so that the real host is not
+ * changed.
+ */
 const MARKERS = `
   mount -t tmpfs tmpfs given && mkdir given/upper given/work
   mount -t overlay -o lowerdir=/etc,upperdir=given/upper,workdir=given/work overlay /etc

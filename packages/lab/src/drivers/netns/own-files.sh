@@ -1,17 +1,20 @@
 #!/bin/sh
-# Sourced by init.sh in the node's mount namespace. It gives the node its own root file system: an overlay of the host's programs (see
-# allowlist.sh), whose changes are stored in the node's data folder. $name and $data must be set. $hidden is empty if the node may see the
-# folders of all members of its lab.
-# $KUBELAB_MOUNTS lists the host paths that the node may write to, one per line. They are staged in /run/kubelab/mounts.
-# $KUBELAB_BUNDLES is a folder that the host changes while the node runs. It is bind-mounted, because an overlay would not show the changes.
-# If $KUBELAB_FOR_LESSONS is set, the node sees less of /etc, and no package database.
+# Sourced by init.sh in the node's mount namespace. It gives the node its own root file system: an overlay of
+# the host's programs (see allowlist.sh), whose changes are stored in the node's data folder. $name and $data
+# must be set. $hidden is empty if the node may see the folders of all members of its lab.
+# $KUBELAB_MOUNTS lists the host paths that the node may write to, one per line. They are staged in
+# /run/kubelab/mounts.
+# $KUBELAB_BUNDLES is a folder that the host changes while the node runs. It is bind-mounted, because an
+# overlay would not show the changes. If $KUBELAB_FOR_LESSONS is set, the node sees less of /etc, and no
+# package database.
 # shellcheck disable=SC2154 # the script that sources this one sets some variables
 
 must() { "$@" || { echo "error: cannot set up the node's own file system: $* failed" >&2; exit 1; }; }
 
 must mkdir -p "$data/stage" "$data/files" "$data/etc/kubernetes"
 lab=$(readlink -f "$data/../..")
-# List the host's file systems as "type path" lines, parents first. Kernel file systems and container mounts are skipped.
+# List the host's file systems as "type path" lines, parents first. Kernel file systems and container mounts
+# are skipped.
 file_systems=$(
   sed -E 's/^([^ ]+ ){4}([^ ]+) .* - ([^ ]+) .*/\3 \2/; s/\\/\\0/g' /proc/self/mountinfo |
     grep -Ev '^(autofs|nsfs) | /(etc)?$| /(proc|sys|dev|run|var/lib/(docker|containerd|containers|kubelet))(/|$)' |
@@ -73,7 +76,8 @@ else
   must umount kept
   must overlay base files/root root
 fi
-# Releases until 0.7.0 created an empty mount point here, which would hide the name servers in the lower layer.
+# Releases until 0.7.0 created an empty mount point here, which would hide the name servers in the lower
+# layer.
 stale=kept/etc/resolv.conf
 [ -L $stale ] || [ ! -f $stale ] || [ -s $stale ] || must rm $stale
 must overlay base-etc etc root/etc
@@ -93,20 +97,23 @@ must mkdir empty
 printf '%s\n' 'base root/.image none bind' 'base-etc root/.image/etc none bind' >image-mounts
 
 while read -r type path; do
-  # Skip missing paths. The mount may be hidden by another mount, or the node may have removed its mount point.
+  # Skip missing paths. The mount may be hidden by another mount, or the node may have removed its mount
+  # point.
   [ -n "$path" ] && [ -e "root$path" ] && [ -e "$path" ] || continue
   if [ "$type" = own ]; then must overlay "base$path" "$(changes_of "$path")" "root$path"; continue; fi
   if [ -d "$path" ] && [ "$type" != squashfs ]; then
     overlay "$path" "$(changes_of "$path")" "root$path" 2>/dev/null && { list_in_image "$path"; continue; }
   fi
-  # Use a read-only bind mount for a single file, or for a file system that does not support overlays, such as vfat.
+  # Use a read-only bind mount for a single file, or for a file system that does not support overlays, such as
+  # vfat.
   bind_read_only "$path" || umount "root$path" 2>/dev/null
 done <<END
 $layers
 END
 must mount --all --no-canonicalize --fstab image-mounts
 
-# A new sysfs lists the node's network interfaces. The kernel may refuse one in a user namespace, where the node then shares the host's.
+# A new sysfs lists the node's network interfaces. The kernel may refuse one in a user namespace, where the
+# node then shares the host's.
 if mount -t sysfs -o nosuid,nodev,noexec sysfs root/sys 2>/dev/null; then
   # Container runtimes detect AppArmor and SELinux by their file systems.
   for part in fs/cgroup kernel/security fs/selinux; do [ ! -d /sys/$part ] || must mount --rbind /sys/$part root/sys/$part; done
@@ -115,13 +122,15 @@ else
 fi
 # CNI plugins pin their BPF programs here under fixed names, so this folder must never be the host's.
 [ ! -d root/sys/fs/bpf ] || mount -t bpf -o mode=700 bpf root/sys/fs/bpf 2>/dev/null || must mount -t tmpfs -o mode=700 tmpfs root/sys/fs/bpf
-# /proc and /dev are shared with the host. /run holds the engine's sockets and state, and disappears with the node.
+# /proc and /dev are shared with the host. /run holds the engine's sockets and state, and disappears with the
+# node.
 for part in proc dev; do must mount --rbind "/$part" "root/$part"; done
 [ ! -d /dev/shm ] || must mount -t tmpfs -o mode=1777,nosuid,nodev tmpfs root/dev/shm
 must mount -t tmpfs -o mode=755 tmpfs root/run
 must mkdir -p root/run/lock root/run/kubelab/mounts root/run/machine
 [ ! -d "$KUBELAB_BUNDLES" ] || must bind_read_only "$(readlink -f "$KUBELAB_BUNDLES")"
-# "kubelab restart" runs edited sources, so they are bind-mounted too, unless that would uncover the lab's folder.
+# "kubelab restart" runs edited sources, so they are bind-mounted too, unless that would uncover the lab's
+# folder.
 sources=$(readlink -f "${KUBELAB_BUNDLES%/.cache/members}/packages" || true)
 [ ! -d "$KUBELAB_BUNDLES" ] || [ "${lab#"$sources"/}" != "$lab" ] || must bind_read_only "$sources"
 
@@ -139,8 +148,8 @@ done <<END
 $KUBELAB_MOUNTS
 END
 
-# A node sees only its own part of the lab's folder. That folder holds the private keys of all nodes and components, which a pod could
-# otherwise read through a hostPath volume.
+# A node sees only its own part of the lab's folder. That folder holds the private keys of all nodes and
+# components, which a pod could otherwise read through a hostPath volume.
 ! is_allowed "${lab%/*}" || must mount -t tmpfs -o mode=700,size=1m tmpfs "root${lab%/*}"
 if [ -n "$hidden" ]; then
   must mkdir -p "root$lab"

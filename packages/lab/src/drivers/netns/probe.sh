@@ -1,6 +1,6 @@
 #!/bin/sh
-# Runs in a temporary node, and tests the features that a node needs. It prints "lacks FEATURE REASON" for each optional feature that does
-# not work, and fails if the node could not run pods.
+# Runs in a temporary node, and tests the features that a node needs. It prints "lacks FEATURE REASON" for
+# each optional feature that does not work, and fails if the node could not run pods.
 # Usage: probe.sh DATA NFT_RULES
 cd "$1" || exit
 PATH=$PATH:/usr/sbin:/sbin
@@ -30,8 +30,8 @@ mkdir layer upper work merged
 works mount -t overlay -o lowerdir=layer,upperdir=upper,workdir=work overlay merged && works mkdir merged/written ||
   echo "lacks overlay kubelab's folder is on a file system of type $(stat -f -c %T .), which does not support overlay mounts"
 
-# Check that runc can start a container. The check is slow, so it runs only on restricted machines, where cgroups are not writable or the
-# node is in a user namespace.
+# Check that runc can start a container. The check is slow, so it runs only on restricted machines, where
+# cgroups are not writable or the node is in a user namespace.
 [ -w /sys/fs/cgroup/cgroup.procs ] || [ -w /sys/fs/cgroup/devices ] || [ ! -f /sys/fs/cgroup/cgroup.procs ] || rootless=true
 [ ! -e /proc/self/uid_map ] || grep -q 4294967295 /proc/self/uid_map || rootless=true
 [ -n "${rootless:-}" ] || exit 0

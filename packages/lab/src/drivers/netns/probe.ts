@@ -1,4 +1,6 @@
-/** Checks whether this machine can run the `netns` driver, and finds the features that its nodes would lack. */
+/**
+ * Checks whether this machine can run the `netns` driver, and finds the features that its nodes would lack.
+ */
 import { randomBytes } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile } from 'node:fs/promises';
@@ -20,7 +22,9 @@ import { nodeEntry } from './node-spec.ts';
 
 const TOOLS = ['ip', 'unshare', 'nsenter', 'setpriv', 'dockerd', 'containerd', 'runc', 'docker'];
 const CAP_SYS_ADMIN = 21n;
-/** The number of IDs that the user namespace must map, because images use IDs up to that of the user `nobody`. */
+/**
+ * The number of IDs that the user namespace must map, because images use IDs up to that of the user `nobody`.
+ */
 const IDS_MIN = 65_536;
 /** The number of user IDs in the host's initial user namespace. */
 const ALL_IDS = 2 ** 32 - 1;
@@ -29,7 +33,10 @@ const TRIAL_MS = 120_000;
 export type NetnsProbe = Probe & {
   /** The missing tools, which the user can install. */
   readonly missing?: readonly string[] | undefined;
-  /** True if kubelab runs as root, but inside a container or sandbox that denies the privileges that nodes need. */
+  /**
+   * True if kubelab runs as root, but inside a container or sandbox that denies the privileges that nodes
+   * need.
+   */
   readonly isRestricted?: boolean | undefined;
   readonly gaps?: readonly Gap[] | undefined;
 };
@@ -48,7 +55,10 @@ export async function probeNetns(): Promise<NetnsProbe> {
     : { ok: true };
 }
 
-/** Like `probeNetns`, but also starts a temporary node, just as a lab would, and tests each feature on that node. */
+/**
+ * Like `probeNetns`, but also starts a temporary node, just as a lab would, and tests each feature on that
+ * node.
+ */
 export async function tryNode(): Promise<NetnsProbe> {
   const probe = await probeNetns();
   if (!probe.ok) return probe;
@@ -66,7 +76,8 @@ export async function tryNode(): Promise<NetnsProbe> {
       throw new Error(`${what}: ${why}`, { cause: error });
     });
   try {
-    // Test for permission with a command that changes nothing, but needs the same privilege as adding the lab's interface.
+    // Test for permission with a command that changes nothing, but needs the same privilege as adding the
+    // lab's interface.
     await step("cannot configure this machine's network", ['ip', 'link', 'set', 'dev', 'lo']);
     await step('cannot create a network namespace', ['ip', 'netns', 'add', name]);
     cleanup.defer(() => removeTrial(name, home));
@@ -103,13 +114,19 @@ export async function tryNode(): Promise<NetnsProbe> {
   }
 }
 
-/** Reports whether a probe step failed because it is not permitted, rather than because of a timeout or a lack of resources. */
+/**
+ * Reports whether a probe step failed because it is not permitted, rather than because of a timeout or a lack
+ * of resources.
+ */
 export function isRestriction(error: unknown): boolean {
   const exhausted = /no space left|quota exceeded|cannot allocate memory|too many open files/i;
   return error instanceof CommandError && error.code !== null && !exhausted.test(error.stderr);
 }
 
-/** Finds the namespaces and folders that a probe left behind when its process exited early, for example after Ctrl+C. */
+/**
+ * Finds the namespaces and folders that a probe left behind when its process exited early, for example after
+ * Ctrl+C.
+ */
 export function abandonedTrials(entries: readonly string[]): Set<string> {
   return new Set(
     entries.flatMap((entry) => {
@@ -136,7 +153,10 @@ function readGaps(output: string): Gap[] {
   );
 }
 
-/** Returns the last two lines of stderr, which are usually the error of the tool that failed and the script's own message. */
+/**
+ * Returns the last two lines of stderr, which are usually the error of the tool that failed and the script's
+ * own message.
+ */
 function lastLines({ stderr, message, isTimeout }: CommandError): string {
   if (isTimeout) return `timed out after ${TRIAL_MS / 1000} seconds`;
   const lines = stderr.split('\n').filter((line) => /^(?!warning:)\S/.test(line));
@@ -153,7 +173,9 @@ async function hasAdminCapability(): Promise<boolean> {
   return ((BigInt(`0x${mask}`) >> CAP_SYS_ADMIN) & 1n) === 1n;
 }
 
-/** Returns the number of user IDs or group IDs that are mapped in this user namespace, whichever is smaller. */
+/**
+ * Returns the number of user IDs or group IDs that are mapped in this user namespace, whichever is smaller.
+ */
 async function mappedIds(): Promise<number> {
   const count = async (file: string) => {
     // A kernel without user namespaces has no such file.

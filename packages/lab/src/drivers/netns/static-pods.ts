@@ -1,4 +1,7 @@
-/** Members that run as static pods of a control-plane node: their manifests, and their processes as seen from this machine. */
+/**
+ * Members that run as static pods of a control-plane node: their manifests, and their processes as seen from
+ * this machine.
+ */
 import { readdir, readFile } from 'node:fs/promises';
 import { expecting } from '@kubelab/component-base/errors';
 import { memberCommand } from '../../core/member-command.ts';
@@ -8,7 +11,10 @@ import type { DriverLab, MemberStatus } from '../driver.ts';
 import { podFiles } from '../pod-files.ts';
 import { type OnNode, placePodFiles, SYSTEM_FOLDERS } from '../static-pods.ts';
 
-/** Generates and writes the files of a member's static pod. `onNode` is undefined while the member's node is down. */
+/**
+ * Generates and writes the files of a member's static pod. `onNode` is undefined while the member's node is
+ * down.
+ */
 export async function placeManifest(lab: DriverLab, member: MemberPlan, onNode?: OnNode): Promise<void> {
   const { folder, plan } = lab;
   const paths = { config: folder.config(member.name), data: folder.data(member.name) };

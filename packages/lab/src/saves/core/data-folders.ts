@@ -134,7 +134,10 @@ export function excludedFrom(layout: NodeLayout, folder: string, isUserFolder = 
   return [...new Set(others)].filter((path) => path !== folder && isAtOrBelow(path, folder));
 }
 
-/** Reports whether the path's files are in the kubelet's folder, because the node's root file system is temporary. */
+/**
+ * Reports whether the path's files are in the kubelet's folder, because the node's root file system is
+ * temporary.
+ */
 export function isKept(layout: NodeLayout, path: string): boolean {
   const depth = (folders: readonly string[]) =>
     Math.max(0, ...folders.filter((folder) => isAtOrBelow(path, folder)).map(({ length }) => length));

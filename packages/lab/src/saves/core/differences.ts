@@ -1,9 +1,11 @@
 /**
  * Computes the writes that restore the saved objects in etcd. This module is pure.
  *
- * RESET-1: no write changes the uid stored under a key. If the live object has a different uid, it is deleted first, as watchers expect.
+ * RESET-1: no write changes the uid stored under a key. If the live object has a different uid, it is deleted
+ * first, as watchers expect.
  *
- * RESET-2: an unchanged pod keeps running, and the status that nodes and components report about themselves is never rolled back.
+ * RESET-2: an unchanged pod keeps running, and the status that nodes and components report about themselves
+ * is never rolled back.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { EndpointSlice, KubeObject, Lease, Node, PersistentVolume, Pod } from '@kubelab/api';
@@ -45,7 +47,10 @@ export interface Comparison {
 }
 
 export interface Differences {
-  /** The writes, grouped into steps. The steps run in order, but the writes within a step can run in any order. */
+  /**
+   * The writes, grouped into steps. The steps run in order, but the writes within a step can run in any
+   * order.
+   */
   readonly writes: readonly (readonly Change[])[];
   /** The keys of pods that have to be terminated. */
   readonly ending: readonly string[];
@@ -94,16 +99,16 @@ export function keysOf({ writes, ending, starting }: Differences): string[] {
 }
 
 /**
- * Matches the keys of built-in kinds, whose status is recomputed by controllers and kubelets. Nodes and custom resources are excluded,
- * because a user may have written their status.
+ * Matches the keys of built-in kinds, whose status is recomputed by controllers and kubelets. Nodes and
+ * custom resources are excluded, because a user may have written their status.
  */
 const HAS_DERIVED_STATUS = /^\/registry\/(?!minions\/)([^./]+|[^/]+\.k8s\.io)\//;
 
 /**
  * Reports whether a reset would discard changes. If so, the current state should be saved for an undo.
  *
- * Statuses and Leases are ignored, because they change right after a reset. If they counted as changes, a second reset would overwrite the
- * undo state that the first reset saved.
+ * Statuses and Leases are ignored, because they change right after a reset. If they counted as changes, a
+ * second reset would overwrite the undo state that the first reset saved.
  */
 export function losesWork(saved: Objects, live: Objects, nodes: ReadonlySet<string>): boolean {
   const found = differences({ saved, live, nodes, restart: new Set(), created: new Set() });
@@ -122,8 +127,8 @@ export function losesWork(saved: Objects, live: Objects, nodes: ReadonlySet<stri
 }
 
 /**
- * Returns the write that sets `deletionTimestamp` on an object with finalizers, as the API server does on a delete request. Operators keep
- * reconciling an object until they see that timestamp.
+ * Returns the write that sets `deletionTimestamp` on an object with finalizers, as the API server does on a
+ * delete request. Operators keep reconciling an object until they see that timestamp.
  */
 export function deletionMark(key: string, stored: Stored, deletionTimestamp: string): Change[] {
   const object = objectOf(stored);
@@ -148,16 +153,16 @@ export function eventChanges(saved: Objects, live: Objects): Change[] {
 }
 
 /**
- * Reports whether two values have the same uid. Values that cannot be parsed, such as encrypted ones, have no known uid and are treated as
- * the same object.
+ * Reports whether two values have the same uid. Values that cannot be parsed, such as encrypted ones, have no
+ * known uid and are treated as the same object.
  */
 function hasSameUid(then: Stored, now: Stored): boolean {
   return then.value === now.value || objectOf(then)?.metadata.uid === objectOf(now)?.metadata.uid;
 }
 
 /**
- * Reports whether this reset has already recreated the pod. A pod that was terminating in the save counts as recreated even if it has
- * disappeared since, so that it is restored only once.
+ * Reports whether this reset has already recreated the pod. A pod that was terminating in the save counts as
+ * recreated even if it has disappeared since, so that it is restored only once.
  */
 function isAlreadyRecreated(key: string, { saved, live, created }: Comparison): boolean {
   const [then, now] = [podOf(saved.get(key))?.metadata, podOf(live.get(key))?.metadata];
@@ -182,7 +187,10 @@ function keepsRunning(key: string, { saved, live, restart }: Comparison): boolea
   );
 }
 
-/** Returns the write that restores an object that still exists, or an empty list if the object needs no change. */
+/**
+ * Returns the write that restores an object that still exists, or an empty list if the object needs no
+ * change.
+ */
 function amendment(key: string, then: Stored, now: Stored, nodes: ReadonlySet<string>): Change[] {
   if (then.value === now.value && !key.startsWith(NODES)) return [];
   const [saved, live] = [objectOf(then), objectOf(now)];
@@ -198,8 +206,8 @@ function amendment(key: string, then: Stored, now: Stored, nodes: ReadonlySet<st
 }
 
 /**
- * Returns a copy of the saved object in which fields reported by running components, such as a pod's status, have their live
- * values (RESET-2). Returns undefined if the object has no such fields.
+ * Returns a copy of the saved object in which fields reported by running components, such as a pod's status,
+ * have their live values (RESET-2). Returns undefined if the object has no such fields.
  */
 function withReports(
   key: string,
@@ -236,8 +244,9 @@ function followsPods({ kind, metadata: { labels = {} } }: KubeObject): boolean {
 }
 
 /**
- * Returns the writes that remove deleted pods from EndpointSlices. The controller that does this is stopped during
- * a reset, so recreated pods would otherwise resolve their peers' names to old addresses, and may cache them.
+ * Returns the writes that remove deleted pods from EndpointSlices. The controller that does this is stopped
+ * during a reset, so recreated pods would otherwise resolve their peers' names to old addresses, and may
+ * cache them.
  */
 export function withoutStaleEndpoints(live: Objects): Change[] {
   return under(SLICES, live).flatMap(([key, stored]) => {
@@ -251,7 +260,10 @@ export function withoutStaleEndpoints(live: Objects): Change[] {
   });
 }
 
-/** Returns the write that removes the condition `NetworkUnavailable`, which a CNI plugin has set, from a live Node. */
+/**
+ * Returns the write that removes the condition `NetworkUnavailable`, which a CNI plugin has set, from a live
+ * Node.
+ */
 export function withoutNetworkCondition(key: string, live: Objects): Change[] {
   const node = nodeOf(live.get(key));
   if (node === undefined) return [];
@@ -273,8 +285,8 @@ function withoutDeadNodeTaints(node: Node, nodes: ReadonlySet<string>): Node {
 }
 
 /**
- * Returns the value to store for a recreated object. A pod's status is reset as if the pod had just been bound, because its containers are
- * gone.
+ * Returns the value to store for a recreated object. A pod's status is reset as if the pod had just been
+ * bound, because its containers are gone.
  */
 function recreated(key: string, stored: Stored, nodes: ReadonlySet<string>): string {
   const node = key.startsWith(NODES) ? nodeOf(stored) : undefined;
@@ -322,7 +334,10 @@ export function podsWhere(objects: Objects, matches: (pod: Pod) => boolean): str
   });
 }
 
-/** Returns the ready endpoints of all Services. `pair` identifies the Service and the pod, and `pod` is the pod's key. */
+/**
+ * Returns the ready endpoints of all Services. `pair` identifies the Service and the pod, and `pod` is the
+ * pod's key.
+ */
 export function readyEndpoints(
   objects: Objects,
 ): { readonly pair: string; readonly pod: string; readonly ip: string }[] {

@@ -4,16 +4,17 @@ import type { Change } from './differences.ts';
 import { isLeftAlone, LEASES, objectOf, type Objects, PODS, under, valueOf } from './objects.ts';
 
 /**
- * Matches the random suffix of a Lease holder's identity. Leader election libraries use the pod's name as the identity, and usually append
- * such a suffix.
+ * Matches the random suffix of a Lease holder's identity. Leader election libraries use the pod's name as the
+ * identity, and usually append such a suffix.
  */
 const RANDOM_PART = /(_.*|-[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12})$/s;
 
 /**
- * Returns the writes that release the Leases of pods that no longer exist, so that the next leader does not have to wait for those Leases
- * to expire.
+ * Returns the writes that release the Leases of pods that no longer exist, so that the next leader does not
+ * have to wait for those Leases to expire.
  *
- * `ended` holds the keys of the pods that the reset has removed. `starting` holds the keys of the pods that the reset is about to create.
+ * `ended` holds the keys of the pods that the reset has removed. `starting` holds the keys of the pods that
+ * the reset is about to create.
  */
 export function releasedLeases(
   live: Objects,

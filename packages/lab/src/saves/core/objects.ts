@@ -31,8 +31,8 @@ const MEMBER_HEARTBEATS = new RegExp(
 );
 
 /**
- * Reports whether the object is excluded from saves and resets. Mirror pods are excluded because they only reflect the lab's own processes
- * and static pod manifests.
+ * Reports whether the object is excluded from saves and resets. Mirror pods are excluded because they only
+ * reflect the lab's own processes and static pod manifests.
  */
 export function isLeftAlone(key: string, stored: Stored): boolean {
   if (!key.startsWith(PODS)) return MEMBER_HEARTBEATS.test(key);
@@ -54,7 +54,10 @@ function parse(value: string): KubeObject | undefined {
   return typeof object?.metadata?.name === 'string' ? object : undefined;
 }
 
-/** Parses a stored Pod. Returns undefined if the value is unreadable, or if another program wrote it without `spec.containers`. */
+/**
+ * Parses a stored Pod. Returns undefined if the value is unreadable, or if another program wrote it without
+ * `spec.containers`.
+ */
 export function podOf(stored: Stored | undefined): Pod | undefined {
   const pod = objectOf<Pod>(stored);
   return Array.isArray(pod?.spec?.containers) ? pod : undefined;
@@ -70,7 +73,10 @@ export function under(prefix: string, objects: Objects): [string, Stored][] {
   return [...objects].filter(([key]) => key.startsWith(prefix));
 }
 
-/** Selects the objects to save. Throws if a Pod or Node is encrypted or stored as protobuf, because a reset has to parse them. */
+/**
+ * Selects the objects to save. Throws if a Pod or Node is encrypted or stored as protobuf, because a reset
+ * has to parse them.
+ */
 export function toSave(all: Objects): Objects {
   const objects = new Map([...all].filter(([key, stored]) => !isLeftAlone(key, stored)));
   const [key] = [...under(NODES, objects), ...under(PODS, objects)].find(([, one]) => !objectOf(one)) ?? [];

@@ -30,8 +30,8 @@ export interface EchoServer {
 }
 
 /**
- * Creates a test server that implements etcd's service definitions with trivial handlers, so that each kind of gRPC call is easy to
- * observe.
+ * Creates a test server that implements etcd's service definitions with trivial handlers, so that each kind
+ * of gRPC call is easy to observe.
  */
 export function echoServer(options: ServerOptions = {}): EchoServer {
   const server = new GrpcServer(options);

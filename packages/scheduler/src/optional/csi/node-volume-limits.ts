@@ -2,7 +2,10 @@ import { claimNamesOf, storageClassOf } from '@kubelab/api';
 import type { ClusterObjects, FilterPlugin } from '../../core/framework.ts';
 import type { AnyPod } from '../../core/pod-info.ts';
 
-/** Enforces the per-driver volume attach limits in the node's CSINode object, and requires the drivers that ask for that. */
+/**
+ * Enforces the per-driver volume attach limits in the node's CSINode object, and requires the drivers that
+ * ask for that.
+ */
 export const nodeVolumeLimits: FilterPlugin = {
   name: 'NodeVolumeLimits',
   wakesOn: ['NodeAdd', 'AssignedPodDelete', 'Volume'],
@@ -35,7 +38,10 @@ export const nodeVolumeLimits: FilterPlugin = {
   },
 };
 
-/** Returns the driver of each of the pod's volumes. For an unbound claim, it uses the provisioner of the claim's StorageClass. */
+/**
+ * Returns the driver of each of the pod's volumes. For an unbound claim, it uses the provisioner of the
+ * claim's StorageClass.
+ */
 function volumesOf(pod: AnyPod, objects: ClusterObjects): Map<string, string> {
   const volumes = new Map<string, string>();
   const { namespace = '' } = pod.metadata;

@@ -1,9 +1,9 @@
 /**
- * Adds CSI volume support to the scheduler. `node-volume-limits.ts` enforces each node's limit on attached volumes. The free space that
- * drivers report is passed to `filters/volume-binding.ts`.
+ * Adds CSI volume support to the scheduler. `node-volume-limits.ts` enforces each node's limit on attached
+ * volumes. The free space that drivers report is passed to `filters/volume-binding.ts`.
  *
- * The rest of CSI support is in the `optional/csi/` folders of `apiserver`, `controller-manager` and `kubelet`. The CSI API kinds are in
- * `api/src/kinds/storage/`.
+ * The rest of CSI support is in the `optional/csi/` folders of `apiserver`, `controller-manager` and
+ * `kubelet`. The CSI API kinds are in `api/src/kinds/storage/`.
  */
 import { CSIDriver, CSINode, CSIStorageCapacity } from '@kubelab/api';
 import { anyChange } from '../../shell/events.ts';
@@ -16,7 +16,8 @@ export const csi: OptionalPart = {
     const nodes = informers.of(CSINode);
     const drivers = informers.of(CSIDriver);
     const capacities = informers.of(CSIStorageCapacity);
-    // Retry waiting pods when these objects change, because a driver only reports its limits and free space after it has started.
+    // Retry waiting pods when these objects change, because a driver only reports its limits and free space
+    // after it has started.
     for (const informer of [nodes, drivers, capacities])
       informer.addHandler(anyChange(() => happened('Volume')));
     return {

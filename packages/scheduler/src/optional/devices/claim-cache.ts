@@ -3,8 +3,8 @@ import type { InformerFactory } from '@kubelab/client';
 import type { AnyClaim } from './core/types.ts';
 
 /**
- * The informer's claims, overlaid with the scheduler's own recent writes. Without the overlay, a device that was just allocated
- * would look free until the watch catches up.
+ * The informer's claims, overlaid with the scheduler's own recent writes. Without the overlay, a device that
+ * was just allocated would look free until the watch catches up.
  */
 export class ClaimCache {
   readonly #informer;

@@ -92,7 +92,9 @@ export class ClaimWriter {
     this.#deps.cache.wrote(written);
   }
 
-  /** Creates the claim that backs the pod's extended resource requests. The pod's spec does not refer to it. */
+  /**
+   * Creates the claim that backs the pod's extended resource requests. The pod's spec does not refer to it.
+   */
   async createExtended(claim: Pick<AnyClaim, 'spec'>, { metadata }: AnyPod): Promise<AnyClaim> {
     const { name, uid, namespace = '' } = metadata;
     const owner = { apiVersion: 'v1', kind: 'Pod', name, uid, controller: true };

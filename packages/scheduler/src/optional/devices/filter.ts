@@ -1,6 +1,9 @@
 import { type FilterPlugin, unresolvable } from '../../core/framework.ts';
 
-/** Accepts only nodes on which the devices for the pod's resource claims are already allocated or can still be allocated. */
+/**
+ * Accepts only nodes on which the devices for the pod's resource claims are already allocated or can still be
+ * allocated.
+ */
 export const dynamicResources: FilterPlugin = {
   name: 'DynamicResources',
   wakesOn: ['NodeAdd', 'NodeLabel', 'NodeAllocatable', 'Device', 'DeviceClass'],

@@ -1,7 +1,9 @@
 /**
- * Tracks the devices of the cluster and their allocations, both from the status of claims and from decisions that are not written yet.
+ * Tracks the devices of the cluster and their allocations, both from the status of claims and from decisions
+ * that are not written yet.
  * Invariants
- *   DRA-1  a device belongs to one claim at a time, except for claims with adminAccess and for shares of a device
+ *   DRA-1  a device belongs to one claim at a time, except for claims with adminAccess and for shares of a
+ *          device
  */
 import {
   classForResource,
@@ -37,7 +39,10 @@ import { ClaimWriter, isExtendedClaimOf, isReservedFor } from './claim-writer.ts
 import { extendedResourcesOf, type NodePlan, PodPlan } from './pod-plan.ts';
 
 const PODS_PER_CLAIM_MAX = 256;
-/** How long a cached plan is valid. Plans must expire because a binding timeout can make a device unusable without any object changing. */
+/**
+ * How long a cached plan is valid. Plans must expire because a binding timeout can make a device unusable
+ * without any object changing.
+ */
 const PLAN_LIFE_MS = 1_000;
 const READINESS_POLL_MS = 5_000;
 
@@ -58,7 +63,10 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
   readonly #slices;
   readonly #taintRules;
   readonly #classes;
-  /** Allocations that are being written, keyed by the claim's uid, or by the pod's uid if the claim does not exist yet. */
+  /**
+   * Allocations that are being written, keyed by the claim's uid, or by the pod's uid if the claim does not
+   * exist yet.
+   */
   readonly #promised = new Map<string, DeepReadonly<AllocationResult>>();
   /** Loaded on first use, because few clusters have devices and CEL takes time to load. */
   #selectors: Selectors | undefined;
@@ -70,7 +78,10 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     | { readonly pod: AnyPod; readonly plan: PodPlan | string | undefined; readonly madeMs: number }
     | undefined;
 
-  /** `onReady` is called when the CEL library has loaded, which makes allocation possible, and whenever a DeviceTaintRule changes. */
+  /**
+   * `onReady` is called when the CEL library has loaded, which makes allocation possible, and whenever a
+   * DeviceTaintRule changes.
+   */
   constructor(deps: LedgerDeps, onReady: () => void) {
     const { informers, client, clock } = deps;
     this.#deps = deps;
@@ -109,8 +120,8 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
   }
 
   /**
-   * Reports whether a DRA driver provides this extended resource. If a device plugin on a node also provides it, the device plugin takes
-   * precedence.
+   * Reports whether a DRA driver provides this extended resource. If a device plugin on a node also provides
+   * it, the device plugin takes precedence.
    */
   provides(resource: string): boolean {
     return this.#classFor(resource) !== undefined;
@@ -159,7 +170,8 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
       if (resourceClaimName === undefined && made === undefined)
         return `pod "${namespace}/${podName}": ResourceClaim not created yet`;
       const claimName = resourceClaimName ?? made?.resourceClaimName;
-      // A status entry without a claim name means that the ResourceClaim controller has decided that no claim is needed.
+      // A status entry without a claim name means that the ResourceClaim controller has decided that no claim
+      // is needed.
       if (claimName === undefined) continue;
       const claim = this.#claims.get(`${namespace}/${claimName}`);
       if (claim === undefined) return `resourceclaim "${claimName}" not found`;
@@ -233,8 +245,8 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
   }
 
   /**
-   * Reserves the pod's devices and writes the allocations to its claims. It is called synchronously once the node is chosen, so the devices
-   * are reserved before any API request is awaited.
+   * Reserves the pod's devices and writes the allocations to its claims. It is called synchronously once the
+   * node is chosen, so the devices are reserved before any API request is awaited.
    */
   async preBind(pod: AnyPod, nodeName: string, signal: AbortSignal, node: AnyNode): Promise<void> {
     const plan = this.planFor(pod);
@@ -318,8 +330,8 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
   }
 
   /**
-   * Called if no node fits the pod. Deallocates one claim whose existing allocation ruled out a node, provided that no other pod uses the
-   * claim. Returns upstream's message for the event.
+   * Called if no node fits the pod. Deallocates one claim whose existing allocation ruled out a node,
+   * provided that no other pod uses the claim. Returns upstream's message for the event.
    */
   deallocateFor(pod: AnyPod): string {
     const { plan } = this.#plan?.pod === pod ? this.#plan : { plan: undefined };

@@ -1,9 +1,10 @@
 /**
- * The scheduler's part of dynamic resource allocation (DRA). `ledger.ts` tracks which devices are free. `pod-plan.ts` allocates them, using
- * `core/allocate.ts`. `filter.ts` and `score.ts` filter and score nodes. `claim-writer.ts` writes the allocation to the ResourceClaims.
+ * The scheduler's part of dynamic resource allocation (DRA). `ledger.ts` tracks which devices are free.
+ * `pod-plan.ts` allocates them, using `core/allocate.ts`. `filter.ts` and `score.ts` filter and score nodes.
+ * `claim-writer.ts` writes the allocation to the ResourceClaims.
  *
- * The rest of DRA is in `optional/devices/` of `apiserver`, `controller-manager` and `kubelet`. The API kinds are in
- * `api/src/kinds/resource/`.
+ * The rest of DRA is in `optional/devices/` of `apiserver`, `controller-manager` and `kubelet`. The API kinds
+ * are in `api/src/kinds/resource/`.
  */
 import { DeviceClass, ResourceClaim, ResourceSlice } from '@kubelab/api';
 import { anyChange } from '../../shell/events.ts';

@@ -14,8 +14,8 @@ export interface NodePlan {
   /** The new allocation for each claim that is not allocated yet. */
   readonly allocations: ReadonlyMap<AnyClaim, AllocationResult>;
   /**
-   * The ResourceClaim for the pod's extended resources. It only covers those that this node provides through DRA drivers rather than device
-   * plugins.
+   * The ResourceClaim for the pod's extended resources. It only covers those that this node provides through
+   * DRA drivers rather than device plugins.
    */
   readonly extended?:
     | { readonly claim: AnyClaim; readonly mappings: ExtendedRequests['mappings'] }
@@ -56,8 +56,8 @@ export class PodPlan implements DevicePlan {
   readonly on = oncePer((node: AnyNode) => this.#make(node));
 
   /**
-   * Returns a score for the node. The earlier the alternatives that it satisfies in the claims' `firstAvailable` lists, the higher the
-   * score.
+   * Returns a score for the node. The earlier the alternatives that it satisfies in the claims'
+   * `firstAvailable` lists, the higher the score.
    */
   preference(node: AnyNode): number {
     const plan = this.on(node);

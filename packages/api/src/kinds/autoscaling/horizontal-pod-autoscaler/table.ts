@@ -21,7 +21,10 @@ export const hpaPrinter: TablePrinter<HorizontalPodAutoscaler> = withNameAndAge(
 
 const SHOWN_MAX = 2;
 
-/** Formats the current and target values of the metrics, such as `cpu: 10%/80%, memory: <unknown>/200Mi + 1 more...`. */
+/**
+ * Formats the current and target values of the metrics, such as
+ * `cpu: 10%/80%, memory: <unknown>/200Mi + 1 more...`.
+ */
 function hpaTargets({ spec, status }: HorizontalPodAutoscaler): string {
   const metrics = spec.metrics ?? [];
   if (metrics.length === 0) return NONE;

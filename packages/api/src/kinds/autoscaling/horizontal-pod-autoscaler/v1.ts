@@ -1,6 +1,7 @@
 /**
- * Converts HorizontalPodAutoscalers between `autoscaling/v2` and `autoscaling/v1`. The only metric in v1 is CPU utilization. All other
- * fields are stored in annotations, so that a client of the old version can read and write the object without losing them.
+ * Converts HorizontalPodAutoscalers between `autoscaling/v2` and `autoscaling/v1`. The only metric in v1 is
+ * CPU utilization. All other fields are stored in annotations, so that a client of the old version can read
+ * and write the object without losing them.
  */
 import { attempt } from '@kubelab/component-base';
 import type {
@@ -88,7 +89,9 @@ export function fromAutoscalerV1(object: KubeObject): KubeObject {
   return converted;
 }
 
-/** Stores each defined value as JSON in its annotation, and removes the annotations whose value is undefined. */
+/**
+ * Stores each defined value as JSON in its annotation, and removes the annotations whose value is undefined.
+ */
 function withAnnotations(
   metadata: KubeObject['metadata'],
   wanted: Readonly<Record<string, unknown>>,
@@ -102,7 +105,10 @@ function withAnnotations(
   return Object.keys(annotations).length === 0 ? rest : { ...rest, annotations };
 }
 
-/** Parses an annotation as a JSON object. Any client can write annotations, so an invalid value is treated as absent. */
+/**
+ * Parses an annotation as a JSON object. Any client can write annotations, so an invalid value is treated as
+ * absent.
+ */
 function parsed(text: string | undefined): object | undefined {
   const value = text && attempt<unknown>(() => JSON.parse(text));
   return typeof value === 'object' && value !== null ? value : undefined;
@@ -113,7 +119,10 @@ function listIn(text: string | undefined): object[] {
   return Array.isArray(value) ? value.filter((item) => typeof item === 'object' && item !== null) : [];
 }
 
-/** A metric as it is stored in the `autoscaling/v1` annotations, where the target values are not nested in a MetricTarget. */
+/**
+ * A metric as it is stored in the `autoscaling/v1` annotations, where the target values are not nested in a
+ * MetricTarget.
+ */
 interface OldMetric {
   type: string;
   resource?: OldResource | undefined;

@@ -58,8 +58,8 @@ export function* validateHorizontalPodAutoscaler(
 }
 
 /**
- * Requires an API group in `scaleTargetRef.apiVersion`. ReplicationController is exempt, because it is the only scalable kind in the core
- * group. An unchanged target is always accepted.
+ * Requires an API group in `scaleTargetRef.apiVersion`. ReplicationController is exempt, because it is the
+ * only scalable kind in the core group. An unchanged target is always accepted.
  */
 function* validateTargetGroup(
   target: CrossVersionObjectReference | undefined,

@@ -51,7 +51,8 @@ function defaultJob(job: Job): void {
   if (job.spec === undefined) return;
   defaultJobSpec(job.spec);
   const { spec } = job;
-  // If neither field is set, one pod runs once. If only parallelism is set, completions stays unset, and any success completes the job.
+  // If neither field is set, one pod runs once. If only parallelism is set, completions stays unset, and any
+  // success completes the job.
   if (spec.completions === undefined && spec.parallelism === undefined) spec.completions = 1;
   spec.parallelism ??= 1;
   // With backoffLimitPerIndex, the job-wide limit defaults to unlimited.
@@ -60,8 +61,8 @@ function defaultJob(job: Job): void {
   spec.suspend ??= false;
   spec.podReplacementPolicy ??= spec.podFailurePolicy === undefined ? 'TerminatingOrFailed' : 'Failed';
   spec.manualSelector ??= false;
-  // A Job without labels uses the same labels object as its pod template. Labels that are generated for the template therefore apply to the
-  // Job too.
+  // A Job without labels uses the same labels object as its pod template. Labels that are generated for the
+  // template therefore apply to the Job too.
   const labels = spec.template?.metadata?.labels;
   if (labels !== undefined && Object.keys(job.metadata.labels ?? {}).length === 0)
     job.metadata.labels = labels;

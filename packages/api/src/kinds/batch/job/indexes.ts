@@ -37,7 +37,10 @@ function parseInterval(part: string, completions: number): Interval | string {
   return [first, last];
 }
 
-/** Returns the first index that is in both lists. Invalid intervals are skipped, because they are reported elsewhere. */
+/**
+ * Returns the first index that is in both lists. Invalid intervals are skipped, because they are reported
+ * elsewhere.
+ */
 export function firstSharedIndex(one: string, other: string, completions: number): number | undefined {
   const intervals = (text: string) =>
     text === ''

@@ -1,4 +1,7 @@
-/** Validates the rules for an early failure (`podFailurePolicy`) and an early success (`successPolicy`) of a job. */
+/**
+ * Validates the rules for an early failure (`podFailurePolicy`) and an early success (`successPolicy`) of a
+ * job.
+ */
 import { duplicate, invalid, OMITTED, required, tooLong, withPaths } from '../../../field-errors.ts';
 import type { JobSpec, PodFailurePolicyRule } from '../../../generated/types.ts';
 import { atMostItems, type Errors, nonNegative, oneOf, qualifiedName } from '../../shared/checks.ts';

@@ -16,8 +16,8 @@ function generatedLabels({ name, uid }: Job['metadata']): Record<string, string>
 }
 
 /**
- * Generates a selector from the job's uid, so that it cannot match another job's pods. Labels that the user has set are left in place for
- * validation to check.
+ * Generates a selector from the job's uid, so that it cannot match another job's pods. Labels that the user
+ * has set are left in place for validation to check.
  */
 export function generateJobSelector(job: Job): void {
   if (job.spec.manualSelector === true || job.spec.template === undefined) return;
@@ -30,13 +30,16 @@ export function generateJobSelector(job: Job): void {
     'batch.kubernetes.io/controller-uid': job.metadata.uid,
     ...job.spec.selector.matchLabels,
   };
-  // If the Job has no labels of its own, copy the template's labels to it again. The copy that defaulting made does not include the
-  // generated labels.
+  // If the Job has no labels of its own, copy the template's labels to it again. The copy that defaulting
+  // made does not include the generated labels.
   if (sharesLabels || Object.keys(job.metadata.labels ?? {}).length === 0)
     job.metadata.labels = { ...template.metadata.labels };
 }
 
-/** Validates a job whose selector the server generates: the user may not extend the selector or override the generated labels. */
+/**
+ * Validates a job whose selector the server generates: the user may not extend the selector or override the
+ * generated labels.
+ */
 export function* validateGeneratedSelector({ metadata, spec }: Job): Errors {
   if (spec.manualSelector === true || spec.selector === undefined) return;
   const generated = generatedLabels(metadata);

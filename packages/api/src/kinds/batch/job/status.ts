@@ -1,7 +1,7 @@
 /**
- * Validates Job status. Clients rely on a finished Job staying finished, and on consistent counters and times. This must also hold when a
- * third-party controller manages the Job (`spec.managedBy`). Each rule only runs if the write changes a field that it checks, because the
- * stored status may predate the rule.
+ * Validates Job status. Clients rely on a finished Job staying finished, and on consistent counters and
+ * times. This must also hold when a third-party controller manages the Job (`spec.managedBy`). Each rule only
+ * runs if the write changes a field that it checks, because the stored status may predate the rule.
  */
 import { duplicate, type FieldError, invalid, OMITTED, required, withPaths } from '../../../field-errors.ts';
 import type { Job, JobStatus } from '../../../generated/types.ts';
@@ -140,14 +140,18 @@ function* validateSuccess({ spec }: Job, status: JobStatus): Errors {
   }
 }
 
-/** Rejects status updates that undo a job's progress, such as removing a terminal condition or decreasing a counter. */
+/**
+ * Rejects status updates that undo a job's progress, such as removing a terminal condition or decreasing a
+ * counter.
+ */
 function* validateProgress({ spec }: Job, status: JobStatus, old: JobStatus): Errors {
   for (const type of ['Failed', 'Complete', 'FailureTarget'])
     if (isTrue(old, type) && !isTrue(status, type))
       yield wrongConditions(`cannot disable the terminal ${type}=True condition`);
   if ((status.failed ?? 0) < (old.failed ?? 0))
     yield invalid(`${PATH}.failed`, status.failed ?? 0, 'cannot decrease the failed counter');
-  // An elastic indexed job (completions equal to parallelism) can be scaled down, which drops completed indexes.
+  // An elastic indexed job (completions equal to parallelism) can be scaled down, which drops completed
+  // indexes.
   const isElastic = spec.completionMode === 'Indexed' && spec.completions === spec.parallelism;
   if (!isElastic && (status.succeeded ?? 0) < (old.succeeded ?? 0))
     yield invalid(`${PATH}.succeeded`, status.succeeded ?? 0, 'cannot decrease the succeeded counter');

@@ -100,7 +100,10 @@ function* validateIndexedOnly(spec: JobSpec, path: string): Errors {
 }
 
 const FAILED_INDEXES_MAX = 100_000;
-/** Above this number of completions, the status could grow too large unless the number of failed indexes is limited. */
+/**
+ * Above this number of completions, the status could grow too large unless the number of failed indexes is
+ * limited.
+ */
 const COMPLETIONS_SOFT_MAX = 100_000;
 const LIMIT_FOR_MANY_COMPLETIONS = 10_000;
 
@@ -163,8 +166,8 @@ function* validateCompletionsUpdate(spec: JobSpec, old: JobSpec): Errors {
 }
 
 /**
- * Rejects changes to the pod template. While the Job is suspended and has no active pods, its scheduling constraints and resources may
- * still change.
+ * Rejects changes to the pod template. While the Job is suspended and has no active pods, its scheduling
+ * constraints and resources may still change.
  */
 function* validateTemplateUpdate(spec: JobSpec, old: Job): Errors {
   if (semanticEqual(spec.template, old.spec.template)) return;

@@ -41,8 +41,8 @@ export const certificateSigningRequestRules: KindRules<CertificateSigningRequest
 };
 
 /**
- * If a signer has modified an Approved or Denied condition, restores the stored version. If the signer has added or removed such a
- * condition, the change is kept so that validation reports it.
+ * If a signer has modified an Approved or Denied condition, restores the stored version. If the signer has
+ * added or removed such a condition, the change is kept so that validation reports it.
  */
 function keepDecisions<T extends { type: string }>(conditions: readonly T[], before: readonly T[]): T[] {
   const kept = [...conditions];
@@ -56,8 +56,9 @@ function keepDecisions<T extends { type: string }>(conditions: readonly T[], bef
 }
 
 /**
- * Limits a write to the `approval` subresource to `metadata` and `status.conditions`, whatever the conditions' types. All other fields,
- * including the certificate, keep their stored values. An attempt to reverse an approval or denial is rejected by validation.
+ * Limits a write to the `approval` subresource to `metadata` and `status.conditions`, whatever the
+ * conditions' types. All other fields, including the certificate, keep their stored values. An attempt to
+ * reverse an approval or denial is rejected by validation.
  */
 function keepToApproval(csr: CertificateSigningRequest, old: CertificateSigningRequest): void {
   const conditions = csr.status?.conditions;

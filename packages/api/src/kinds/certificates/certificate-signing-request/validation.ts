@@ -1,4 +1,7 @@
-/** Validates CertificateSigningRequests, their approval, and the issued certificate (`pkg/apis/certificates/validation`). */
+/**
+ * Validates CertificateSigningRequests, their approval, and the issued certificate
+ * (`pkg/apis/certificates/validation`).
+ */
 import { attempt, errorMessage } from '@kubelab/component-base';
 import { duplicate, forbidden, invalid, required, unique, withPaths } from '../../../field-errors.ts';
 import type {
@@ -114,8 +117,8 @@ function* validateConditions(csr: CertificateSigningRequest, old: CertificateSig
 }
 
 /**
- * Checks that a request is approved or denied only through the `approval` subresource. Also checks that the certificate is set only through
- * the `status` subresource, and never changes once it is set.
+ * Checks that a request is approved or denied only through the `approval` subresource. Also checks that the
+ * certificate is set only through the `status` subresource, and never changes once it is set.
  */
 function* validateCertificate(
   csr: CertificateSigningRequest,

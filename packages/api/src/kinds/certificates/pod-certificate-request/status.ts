@@ -22,7 +22,10 @@ const HOUR_MS = 60 * MINUTE_MS;
 const OUTCOMES = ['Issued', 'Denied', 'Failed'];
 const CHAIN = 'status.certificateChain';
 
-/** Validates the outcome in the status (Issued, Denied or Failed). Once a request has an outcome, its status is immutable. */
+/**
+ * Validates the outcome in the status (Issued, Denied or Failed). Once a request has an outcome, its status
+ * is immutable.
+ */
 export function* validatePodCertificateOutcome(
   { status = {} }: PodCertificateRequest,
   old: PodCertificateRequest,
@@ -96,7 +99,10 @@ function issuedProblem(
   return names;
 }
 
-/** Validates the leaf certificate's DNS names and email addresses, because clients reject certificates with malformed names. */
+/**
+ * Validates the leaf certificate's DNS names and email addresses, because clients reject certificates with
+ * malformed names.
+ */
 function* nameProblems(leaf: X509Certificate): Errors {
   const { dnsNames, emailAddresses } = namesOfCertificate(leaf);
   for (const name of dnsNames) {

@@ -67,8 +67,8 @@ function* validateUserAnnotations(annotations: Record<string, string> | undefine
 }
 
 /**
- * Validates the public key, which normally arrives in a self-signed PKCS #10 request. Older kubelets send the bare key instead, with a
- * signature of the pod's UID.
+ * Validates the public key, which normally arrives in a self-signed PKCS #10 request. Older kubelets send the
+ * bare key instead, with a signature of the pod's UID.
  */
 function* validateKey(spec: PodCertificateRequestSpec): Errors {
   const request = bytesOf(spec.stubPKCS10Request);

@@ -16,8 +16,8 @@ export const eventFields: FieldRules<Event> = {
 };
 
 /**
- * The selectable fields of an Event, under the names that they have in the `events.k8s.io` group. Their values are read from the stored
- * Event, which belongs to the core group.
+ * The selectable fields of an Event, under the names that they have in the `events.k8s.io` group. Their
+ * values are read from the stored Event, which belongs to the core group.
  */
 export const newEventFields: FieldRules<Event> = Object.fromEntries(
   Object.entries(eventFields)

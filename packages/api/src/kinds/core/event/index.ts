@@ -51,7 +51,10 @@ export const eventRules: KindRules<Event> = {
 const WORD_BYTES_MAX = 128;
 const MESSAGE_BYTES_MAX = 1024;
 
-/** An event with an `eventTime` follows the newer format, which requires more fields but allows a different namespace from its object. */
+/**
+ * An event with an `eventTime` follows the newer format, which requires more fields but allows a different
+ * namespace from its object.
+ */
 function* validateEvent(event: Event): Errors {
   const about = event.involvedObject?.namespace ?? '';
   const { namespace } = event.metadata;

@@ -19,8 +19,8 @@ export const namespaceRules: KindRules<Namespace> = {
   subresources: { finalize: keepToFinalizers },
   validate: validateNamespace,
   validateStatus: validateNamespaceStatus,
-  // A deleted namespace stays Terminating until `spec.finalizers` is empty, because the namespace controller has to delete its contents
-  // first.
+  // A deleted namespace stays Terminating until `spec.finalizers` is empty, because the namespace controller
+  // has to delete its contents first.
   deletion: {
     isHeld: ({ spec }) => (spec?.finalizers ?? []).length > 0,
     mark: markNamespace,
@@ -66,7 +66,10 @@ function defaultNamespace(namespace: Namespace): void {
 const FINALIZER = 'kubernetes';
 const NAME_LABEL = 'kubernetes.io/metadata.name';
 
-/** Adds the finalizer that blocks deletion until the namespace is empty, and a label that lets selectors match the namespace by name. */
+/**
+ * Adds the finalizer that blocks deletion until the namespace is empty, and a label that lets selectors match
+ * the namespace by name.
+ */
 function prepareNamespace(namespace: Namespace): void {
   namespace.spec ??= {};
   const finalizers = namespace.spec.finalizers ?? [];
@@ -74,7 +77,9 @@ function prepareNamespace(namespace: Namespace): void {
   labelWithName(namespace);
 }
 
-/** Restores the stored `spec.finalizers`, because they can only be changed through the `finalize` subresource. */
+/**
+ * Restores the stored `spec.finalizers`, because they can only be changed through the `finalize` subresource.
+ */
 function keepNamespaceFinalizers(namespace: Namespace, old: Namespace): void {
   namespace.spec = { ...namespace.spec, finalizers: old.spec?.finalizers };
   labelWithName(namespace);

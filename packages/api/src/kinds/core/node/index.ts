@@ -49,7 +49,10 @@ function defaultNode(node: Node): void {
   if (node.status?.capacity !== undefined) node.status.allocatable ??= { ...node.status.capacity };
 }
 
-/** `podCIDR` repeats the first of `podCIDRs`. If they disagree, it takes precedence, because older clients know only this field. */
+/**
+ * `podCIDR` repeats the first of `podCIDRs`. If they disagree, it takes precedence, because older clients
+ * know only this field.
+ */
 function podCidrsOf({ podCIDR, podCIDRs = [] }: NodeSpec = {}): string[] {
   return podCIDR && podCIDR !== podCIDRs[0] ? [podCIDR] : podCIDRs;
 }
@@ -64,8 +67,8 @@ function prepareStatus(node: Node, old?: Node): void {
 }
 
 /**
- * Drops `spec.configSource` and `status.config`, because kubelets no longer read their configuration from the API. A field that the stored
- * node already has is not dropped.
+ * Drops `spec.configSource` and `status.config`, because kubelets no longer read their configuration from the
+ * API. A field that the stored node already has is not dropped.
  */
 function dropNodeConfig(node: Node, old?: Node): void {
   if (old?.spec?.configSource === undefined) delete node.spec?.configSource;
@@ -134,8 +137,8 @@ function* validateNodeUpdate(node: Node, old: Node): Errors {
 }
 
 /**
- * Validates `spec.configSource` and `status.config`. The fields still exist, although kubelets no longer read their configuration from
- * ConfigMaps.
+ * Validates `spec.configSource` and `status.config`. The fields still exist, although kubelets no longer read
+ * their configuration from ConfigMaps.
  */
 function* validateConfigSources({ spec, status }: Node): Errors {
   if (spec?.configSource !== undefined) yield* validateSource(spec.configSource, false, 'spec.configSource');

@@ -61,8 +61,9 @@ export function defaultPersistentVolumeClaim(
 const DATA_SOURCES = new Set(['/PersistentVolumeClaim', 'snapshot.storage.k8s.io/VolumeSnapshot']);
 
 /**
- * `dataSource` and `dataSourceRef` name the same source, so each is filled from the other. The older field, `dataSource`, supports fewer
- * kinds. If only it is set and its kind is unsupported, it is silently dropped, unless the stored claim has a source.
+ * `dataSource` and `dataSourceRef` name the same source, so each is filled from the other. The older field,
+ * `dataSource`, supports fewer kinds. If only it is set and its kind is unsupported, it is silently dropped,
+ * unless the stored claim has a source.
  */
 function mirrorDataSource({ spec }: PersistentVolumeClaim, old?: PersistentVolumeClaim): void {
   // A source in another namespace needs the CrossNamespaceVolumeDataSource feature, which is off by default.

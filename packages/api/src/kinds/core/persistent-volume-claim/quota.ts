@@ -18,8 +18,8 @@ export const persistentVolumeClaimQuota: QuotaRules<PersistentVolumeClaim> = {
 };
 
 /**
- * Returns the VolumeAttributesClasses whose quotas a claim counts against. While its volume is being modified, these include both the old
- * and the new class.
+ * Returns the VolumeAttributesClasses whose quotas a claim counts against. While its volume is being
+ * modified, these include both the old and the new class.
  */
 function classesOf({ spec, status }: DeepReadonly<PersistentVolumeClaim>): (string | undefined)[] {
   const names = [

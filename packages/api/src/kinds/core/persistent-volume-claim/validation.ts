@@ -40,7 +40,10 @@ export function* validatePersistentVolumeClaim(
   }
 }
 
-/** Reports whether an update copies the storage class from the legacy annotation to `storageClassName`, which is allowed. */
+/**
+ * Reports whether an update copies the storage class from the legacy annotation to `storageClassName`, which
+ * is allowed.
+ */
 function takesClassFromAnnotation(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): boolean {
   const annotated = old.metadata.annotations?.[STORAGE_CLASS_ANNOTATION];
   return (
@@ -52,8 +55,8 @@ function takesClassFromAnnotation(claim: PersistentVolumeClaim, old: PersistentV
 }
 
 /**
- * Reports whether the immutable part of the spec is unchanged. The fields that the volume binder sets are mutable. A bound claim may also
- * change its size and its VolumeAttributesClass.
+ * Reports whether the immutable part of the spec is unchanged. The fields that the volume binder sets are
+ * mutable. A bound claim may also change its size and its VolumeAttributesClass.
  */
 function isUnchanged(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): boolean {
   const isBound = claim.status?.phase === 'Bound';
@@ -82,7 +85,9 @@ function isUnchanged(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): 
   );
 }
 
-/** A claim's storage request may only be reduced to a size that is still above the volume's actual capacity. */
+/**
+ * A claim's storage request may only be reduced to a size that is still above the volume's actual capacity.
+ */
 function* validateGrowth(claim: PersistentVolumeClaim, old: PersistentVolumeClaim): Errors {
   const [wanted, before] = [claim, old].map(({ spec }) => spec?.resources?.requests?.['storage']);
   if (!isQuantity(wanted) || !isQuantity(before) || compareQuantities(wanted, before) >= 0) return;

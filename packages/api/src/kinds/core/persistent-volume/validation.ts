@@ -109,7 +109,10 @@ function* validateAttributesClass(spec: PersistentVolumeSpec): Errors {
     yield required('spec.csi', 'has to be specified when using volumeAttributesClassName');
 }
 
-/** Rejects updates to immutable fields. The volume source cannot change, except that `controllerExpandSecretRef` may be added. */
+/**
+ * Rejects updates to immutable fields. The volume source cannot change, except that
+ * `controllerExpandSecretRef` may be added.
+ */
 function* validateChange(spec: PersistentVolumeSpec, old: PersistentVolumeSpec): Errors {
   const isSame = SOURCE_NAMES.every((kind) => {
     const mayGetSecret =
@@ -141,7 +144,10 @@ const NEW_KEYS: Readonly<Record<string, string>> = {
   'failure-domain.beta.kubernetes.io/zone': 'topology.kubernetes.io/zone',
 };
 
-/** Reports whether the node affinity is unchanged, apart from deprecated node labels being replaced by their new names. */
+/**
+ * Reports whether the node affinity is unchanged, apart from deprecated node labels being replaced by their
+ * new names.
+ */
 function isSameAffinity(affinity: VolumeNodeAffinity | undefined, old: VolumeNodeAffinity): boolean {
   const renamed = old.required?.nodeSelectorTerms.map(
     (term, index): NodeSelectorTerm => ({

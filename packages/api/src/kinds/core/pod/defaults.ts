@@ -9,8 +9,8 @@ import {
 import { hasBadAmounts, isPageSize } from '../../shared/resources.ts';
 
 /**
- * Sets a pod's defaults, including those that do not apply to pod templates: missing requests are copied from limits, and service links are
- * enabled.
+ * Sets a pod's defaults, including those that do not apply to pod templates: missing requests are copied from
+ * limits, and service links are enabled.
  */
 export function defaultPod(pod: Pod): void {
   pod.spec ??= { containers: [] };
@@ -26,7 +26,10 @@ export function defaultPod(pod: Pod): void {
   if (pod.status !== undefined) mirrorPodIp(pod.status);
 }
 
-/** `podIP` repeats the first of `podIPs`. If they disagree, it takes precedence, because older clients know only this field. */
+/**
+ * `podIP` repeats the first of `podIPs`. If they disagree, it takes precedence, because older clients know
+ * only this field.
+ */
 function mirrorPodIp(status: PodStatus): void {
   const first = status.podIPs?.[0]?.ip;
   if (status.podIP && status.podIP !== first) status.podIPs = [{ ip: status.podIP }];
@@ -34,8 +37,9 @@ function mirrorPodIp(status: PodStatus): void {
 }
 
 /**
- * Restores the stored pod-level resources if an update only adds defaults to them. Pods stored by older kubelab versions lack some.
- * Adding those would count as a change to the spec, and the update would be rejected.
+ * Restores the stored pod-level resources if an update only adds defaults to them. Pods stored by older
+ * kubelab versions lack some. Adding those would count as a change to the spec, and the update would be
+ * rejected.
  */
 export function keepStoredPodLevelResources({ spec }: Pod, old: Pod): void {
   const { resources } = old.spec;
@@ -51,8 +55,9 @@ function requestWhatIsLimited(resources: ResourceRequirements | undefined): void
 }
 
 /**
- * Completes the pod-level resources, if the pod sets any. A huge pages limit defaults to the sum of the containers' limits. If the pod then
- * has limits, a request defaults to the sum of the containers' requests, or to the pod-level limit if no container requests the resource.
+ * Completes the pod-level resources, if the pod sets any. A huge pages limit defaults to the sum of the
+ * containers' limits. If the pod then has limits, a request defaults to the sum of the containers' requests,
+ * or to the pod-level limit if no container requests the resource.
  */
 function defaultPodLevelResources(spec: PodSpec): void {
   const { resources, initContainers } = spec;

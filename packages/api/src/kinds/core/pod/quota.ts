@@ -49,9 +49,9 @@ function isPastGrace({ metadata }: SeenPod, nowMs: number): boolean {
 }
 
 /**
- * Returns the pod's total requests or limits, which is the larger of its usage during startup and its usage while running. During startup,
- * the pod uses one init container at a time, plus the sidecars started before it. While running, it uses all regular containers and
- * sidecars. Pod-level resources override the result.
+ * Returns the pod's total requests or limits, which is the larger of its usage during startup and its usage
+ * while running. During startup, the pod uses one init container at a time, plus the sidecars started before
+ * it. While running, it uses all regular containers and sidecars. Pod-level resources override the result.
  */
 function podTotal({ spec, status }: SeenPod, side: Side): MutableResourceList {
   const statuses = [...(status?.containerStatuses ?? []), ...(status?.initContainerStatuses ?? [])];
@@ -72,8 +72,8 @@ function podTotal({ spec, status }: SeenPod, side: Side): MutableResourceList {
 }
 
 /**
- * Converts requests and limits to quota usage, keyed by `cpu`, `requests.cpu`, `limits.cpu` and so on. For extended resources, only
- * requests are counted.
+ * Converts requests and limits to quota usage, keyed by `cpu`, `requests.cpu`, `limits.cpu` and so on. For
+ * extended resources, only requests are counted.
  */
 function computeUsage(requests: ResourceList, limits: ResourceList): MutableResourceList {
   const usage: MutableResourceList = {};
@@ -101,7 +101,10 @@ function isPodResource(name: string): boolean {
   return name.startsWith('requests.') && bare.includes('/');
 }
 
-/** Returns an error message that lists the containers missing a request or limit that the quota tracks, or undefined if there are none. */
+/**
+ * Returns an error message that lists the containers missing a request or limit that the quota tracks, or
+ * undefined if there are none.
+ */
 function missingResources({ spec }: SeenPod, names: readonly string[]): string | undefined {
   const required = names.filter((name) => REQUIRED_RESOURCES.has(name)).toSorted();
   const isSpecified = (

@@ -1,4 +1,7 @@
-/** Validates updates through the `resize` subresource, which may only change the CPU and memory of a pod and its containers. */
+/**
+ * Validates updates through the `resize` subresource, which may only change the CPU and memory of a pod and
+ * its containers.
+ */
 import { forbidden, invalid } from '../../../field-errors.ts';
 import type { Container, Pod, ResourceRequirements } from '../../../generated/types.ts';
 import { ownValue } from '../../../helpers/own-value.ts';

@@ -1,6 +1,7 @@
 /**
- * Validates updates to a pod that has scheduling gates. Such a pod has no node yet, so its node selector and node affinity may still be
- * narrowed. Its pod affinity cannot change, because `matchLabelKeys` may already have merged label values into the affinity's selectors.
+ * Validates updates to a pod that has scheduling gates. Such a pod has no node yet, so its node selector and
+ * node affinity may still be narrowed. Its pod affinity cannot change, because `matchLabelKeys` may already
+ * have merged label values into the affinity's selectors.
  */
 import { invalid } from '../../../field-errors.ts';
 import type { NodeAffinity, NodeSelectorTerm, PodSpec } from '../../../generated/types.ts';
@@ -43,8 +44,8 @@ function* validateNodeAffinityUpdate(now: NodeAffinity | undefined, old: NodeAff
 }
 
 /**
- * Reports whether `term` only adds requirements to `old`, and so cannot match more nodes. An empty `old` is a special case: it matches no
- * node, so any added requirement would widen it. `term` must then be empty too.
+ * Reports whether `term` only adds requirements to `old`, and so cannot match more nodes. An empty `old` is a
+ * special case: it matches no node, so any added requirement would widen it. `term` must then be empty too.
  */
 function isNarrowed(term: NodeSelectorTerm, old: NodeSelectorTerm): boolean {
   const wasEmpty = (old.matchExpressions ?? []).length + (old.matchFields ?? []).length === 0;
@@ -54,7 +55,10 @@ function isNarrowed(term: NodeSelectorTerm, old: NodeSelectorTerm): boolean {
   );
 }
 
-/** Returns `spec` with its node selector and node affinity reset to the old values, so that the caller can see what else has changed. */
+/**
+ * Returns `spec` with its node selector and node affinity reset to the old values, so that the caller can see
+ * what else has changed.
+ */
 export function withPlacementOf(spec: PodSpec, old: PodSpec): PodSpec {
   const { nodeAffinity: _, ...others } = spec.affinity ?? {};
   const before = old.affinity?.nodeAffinity;

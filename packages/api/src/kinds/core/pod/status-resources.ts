@@ -48,7 +48,10 @@ const NO_CONTAINER = 'must match the name of an entry in spec.initContainers.nam
 const NO_RESOURCE =
   'must match the extended resource name of an entry in spec.initContainers.resources.requests or spec.containers.resources.requests';
 
-/** Validates the claim that the scheduler creates for extended resources. Each of its requests must belong to a container's request. */
+/**
+ * Validates the claim that the scheduler creates for extended resources. Each of its requests must belong to
+ * a container's request.
+ */
 function* validateExtendedClaim(
   { requestMappings, resourceClaimName }: PodExtendedResourceClaimStatus,
   spec: PodSpec,
@@ -77,7 +80,10 @@ function* validateExtendedClaim(
 const HEALTH = ['Healthy', 'Unhealthy', 'Unknown'];
 const MESSAGE_BYTES_MAX = 1024;
 
-/** Validates a container's `allocatedResourcesStatus`. `list` names the list of container statuses that it is in. */
+/**
+ * Validates a container's `allocatedResourcesStatus`. `list` names the list of container statuses that it is
+ * in.
+ */
 export function* validateResourceHealth(
   status: ContainerStatus,
   list: string,

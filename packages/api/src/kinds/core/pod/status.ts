@@ -1,4 +1,7 @@
-/** Validates the pod status that a kubelet reports: addresses, conditions, and container restarts that the restart policy forbids. */
+/**
+ * Validates the pod status that a kubelet reports: addresses, conditions, and container restarts that the
+ * restart policy forbids.
+ */
 import {
   type FieldError,
   forbidden,

@@ -17,8 +17,8 @@ export function firstPodStatus(pod: Pod): Pod['status'] {
 }
 
 /**
- * Merges `matchLabelKeys` and `mismatchLabelKeys` into a new pod's label selectors, using the pod's own label values. The scheduler and
- * other clients then only need to read the selectors.
+ * Merges `matchLabelKeys` and `mismatchLabelKeys` into a new pod's label selectors, using the pod's own label
+ * values. The scheduler and other clients then only need to read the selectors.
  */
 export function mergeLabelKeys({ metadata, spec }: Pod): void {
   const { podAffinity, podAntiAffinity } = spec.affinity ?? {};
@@ -35,7 +35,8 @@ function mergeInto(
   term: Partial<PodAffinityTerm> | undefined,
   labels: Readonly<Record<string, string>>,
 ): void {
-  // A term without a `labelSelector` matches no pods, so there is no selector to merge `matchLabelKeys` and `mismatchLabelKeys` into.
+  // A term without a `labelSelector` matches no pods, so there is no selector to merge `matchLabelKeys` and
+  // `mismatchLabelKeys` into.
   if (term?.labelSelector === undefined) return;
   const { matchLabelKeys = [], mismatchLabelKeys = [] } = term;
   const added = [
@@ -49,7 +50,10 @@ function mergeInto(
   term.labelSelector.matchExpressions = [...(term.labelSelector.matchExpressions ?? []), ...added];
 }
 
-/** A status write cannot clear the QoS class or an observed generation, because older clients do not send them. */
+/**
+ * A status write cannot clear the QoS class or an observed generation, because older clients do not send
+ * them.
+ */
 export function keepOmittedStatus(pod: Pod, { status: before = {} }: Pod): void {
   pod.status ??= {};
   const { status } = pod;
@@ -75,7 +79,8 @@ export function keepToEphemeralContainers(pod: Pod, old: Pod): void {
 }
 
 export function keepToResources(pod: Pod, old: Pod): void {
-  // A container that was added, renamed or moved is kept as the client sent it, so that validation reports it.
+  // A container that was added, renamed or moved is kept as the client sent it, so that validation reports
+  // it.
   const resized = (list: Container[] | undefined, before: Container[] | undefined) =>
     list?.map((wanted, index) => {
       const container = before?.[index];

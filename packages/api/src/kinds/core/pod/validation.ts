@@ -19,7 +19,8 @@ export function* validatePod(pod: Pod, old?: Pod, subresource?: string): Errors 
   if (old !== undefined) yield* validatePodAnnotationsUpdate(pod, old);
   if (pod.metadata.annotations !== undefined)
     yield* validatePodAnnotations(pod.metadata.annotations, pod.spec, 'metadata.annotations');
-  // Skip validating an unchanged spec: most updates only change the metadata, and the stored spec was validated when it was written.
+  // Skip validating an unchanged spec: most updates only change the metadata, and the stored spec was
+  // validated when it was written.
   const isSpecSame = old !== undefined && semanticEqual(pod.spec, old.spec);
   if (!isSpecSame) {
     yield* validatePodSpec(pod.spec, 'spec', { isPod: true, podName: pod.metadata.name });
@@ -82,7 +83,10 @@ function* validatePodUpdate(pod: Pod, old: Pod): Errors {
   }
 }
 
-/** Returns `spec` with all updatable fields reset to their old values, so that the caller can see what else has changed. */
+/**
+ * Returns `spec` with all updatable fields reset to their old values, so that the caller can see what else
+ * has changed.
+ */
 function withUpdatableFieldsOf(spec: PodSpec, old: PodSpec): PodSpec {
   const images = (containers: Container[] | undefined, before: Container[] | undefined) =>
     containers?.map((container, index) => ({ ...container, image: before?.[index]?.image }));
@@ -158,7 +162,10 @@ function* validateEphemeralUpdate(pod: Pod, old: Pod): Errors {
 
 const SHOWN_MAX = 10;
 
-/** Returns the paths of up to ten fields that differ. Each path points to the most deeply nested field that changed. */
+/**
+ * Returns the paths of up to ten fields that differ. Each path points to the most deeply nested field that
+ * changed.
+ */
 function changedFields(value: unknown, old: unknown, path: string): string[] {
   return [...differences(value, old, path)].slice(0, SHOWN_MAX);
 }

@@ -47,8 +47,8 @@ function* validateSecret(secret: Secret, old?: Secret): Errors {
 const ACCOUNT_NAME = 'kubernetes.io/service-account.name';
 
 /**
- * The keys that each built-in Secret type requires. This is a Map, because in a plain object a Secret type named `constructor` would match
- * an inherited property.
+ * The keys that each built-in Secret type requires. This is a Map, because in a plain object a Secret type
+ * named `constructor` would match an inherited property.
  */
 const REQUIRED_KEYS: ReadonlyMap<string, readonly string[]> = new Map([
   ['kubernetes.io/dockercfg', ['.dockercfg']],

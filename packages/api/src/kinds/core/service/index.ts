@@ -24,8 +24,8 @@ const servicePrinter: TablePrinter<Service> = withNameAndAge(
 );
 
 /**
- * The rules for Services. Port rules are in `ports.ts`. Cluster IPs and node ports are allocated by the API server, in
- * `services/allocator.ts`.
+ * The rules for Services. Port rules are in `ports.ts`. Cluster IPs and node ports are allocated by the API
+ * server, in `services/allocator.ts`.
  */
 export const serviceRules: KindRules<Service> = {
   allowsCreateOnUpdate: true,
@@ -44,7 +44,10 @@ export const serviceRules: KindRules<Service> = {
   printer: servicePrinter,
 };
 
-/** Sets a Service's defaults. Cluster IPs, IP families and node ports are not set here, because the allocator assigns them. */
+/**
+ * Sets a Service's defaults. Cluster IPs, IP families and node ports are not set here, because the allocator
+ * assigns them.
+ */
 function defaultService(service: Service): void {
   service.spec ??= {};
   const { spec } = service;

@@ -48,7 +48,10 @@ function* validatePort(port: ServicePort, isNameNeeded: boolean, names: Set<stri
   if (port.appProtocol !== undefined) yield* qualifiedName(`${path}.appProtocol`, port.appProtocol);
 }
 
-/** Keeps the allocated node ports when an update omits them. Ports are matched by name, so a renamed port gets a new node port. */
+/**
+ * Keeps the allocated node ports when an update omits them. Ports are matched by name, so a renamed port gets
+ * a new node port.
+ */
 export function keepNodePorts(spec: ServiceSpec, old: ServiceSpec): void {
   const used = new Set((spec.ports ?? []).map((port) => port.nodePort));
   for (const port of spec.ports ?? []) {
@@ -59,8 +62,8 @@ export function keepNodePorts(spec: ServiceSpec, old: ServiceSpec): void {
 }
 
 /**
- * Returns an error if `port` is outside the node port range. The allocator calls this, because the range comes from the API server's
- * `--service-node-port-range`.
+ * Returns an error if `port` is outside the node port range. The allocator calls this, because the range
+ * comes from the API server's `--service-node-port-range`.
  */
 export function nodePortRangeError(
   field: string,
@@ -76,8 +79,8 @@ export function nodePortRangeError(
 }
 
 /**
- * Returns the error for a Service that requests node port `port`, which is already allocated. Returns undefined if the Service does not use
- * that port.
+ * Returns the error for a Service that requests node port `port`, which is already allocated. Returns
+ * undefined if the Service does not use that port.
  */
 export function takenNodePortError(spec: ServiceSpec | undefined, port: number): FieldError | undefined {
   const index = (spec?.ports ?? []).findIndex(({ nodePort }) => nodePort === port);

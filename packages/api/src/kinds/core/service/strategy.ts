@@ -1,6 +1,6 @@
 /**
- * When a Service is updated, its allocated IPs and ports are kept, unless its new type does not use them (upstream's `patchAllocatedValues`
- * and `dropTypeDependentFields`).
+ * When a Service is updated, its allocated IPs and ports are kept, unless its new type does not use them
+ * (upstream's `patchAllocatedValues` and `dropTypeDependentFields`).
  */
 import type { Service, ServiceSpec } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
@@ -20,7 +20,8 @@ export function prepareServiceUpdate(service: Service, old: Service): void {
 }
 
 /**
- * If an update changes or clears only `clusterIP`, makes the same change to `clusterIPs`, because `clusterIP` must equal `clusterIPs[0]`.
+ * If an update changes or clears only `clusterIP`, makes the same change to `clusterIPs`, because `clusterIP`
+ * must equal `clusterIPs[0]`.
  */
 function normalizeClusterIPs(spec: ServiceSpec, old: ServiceSpec): void {
   const isCleared = old.clusterIP && !spec.clusterIP;
@@ -41,7 +42,10 @@ function keepAllocated(spec: ServiceSpec, old: ServiceSpec): void {
   if (needsHealthCheck(spec) && needsHealthCheck(old)) spec.healthCheckNodePort ||= old.healthCheckNodePort;
 }
 
-/** Removes the fields that the Service's new type does not use. If the user changed such a field, it is left for validation to check. */
+/**
+ * Removes the fields that the Service's new type does not use. If the user changed such a field, it is left
+ * for validation to check.
+ */
 function dropWhatTypeNoLongerHas(spec: ServiceSpec, old: ServiceSpec): void {
   if (needsClusterIP(old) && !needsClusterIP(spec)) {
     if (spec.clusterIP === old.clusterIP && semanticEqual(spec.clusterIPs, old.clusterIPs)) {

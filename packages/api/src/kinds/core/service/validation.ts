@@ -77,7 +77,10 @@ function* validateAffinity(spec: ServiceSpec): Errors {
   }
 }
 
-/** Validates the cluster IPs and IP families. The allocator calls this too, before it fills in the rest of them. */
+/**
+ * Validates the cluster IPs and IP families. The allocator calls this too, before it fills in the rest of
+ * them.
+ */
 export function* validateClusterIPs(spec: ServiceSpec, old: ServiceSpec | undefined): Errors {
   if (spec.type === 'ExternalName') return;
   const { clusterIP = '', clusterIPs = [], ipFamilies = [] } = spec;
@@ -107,7 +110,10 @@ function* validateAddresses(clusterIPs: readonly string[], path: string, known?:
   }
 }
 
-/** Checks that there is at most one address of each IP family, and that the addresses are in the order of `ipFamilies`. */
+/**
+ * Checks that there is at most one address of each IP family, and that the addresses are in the order of
+ * `ipFamilies`.
+ */
 function* validateFamilies(ips: readonly string[], families: readonly string[], path: string): Errors {
   const actual = ips.map((ip) => (addressFamily(ip) === 6 ? 'IPv6' : 'IPv4'));
   if (ips.length > 1 && new Set(actual).size < 2)
@@ -130,7 +136,8 @@ function* validateExternalIp(ip: string, path: string, old: ServiceSpec | undefi
 }
 
 /**
- * Validates the load balancer fields. `annotation` is the legacy form of `loadBalancerSourceRanges`, and is used if that field is empty.
+ * Validates the load balancer fields. `annotation` is the legacy form of `loadBalancerSourceRanges`, and is
+ * used if that field is empty.
  */
 function* validateLoadBalancer(spec: ServiceSpec, annotation: string | undefined, old?: Service): Errors {
   const known = old?.spec.loadBalancerSourceRanges ?? [];
@@ -176,7 +183,10 @@ function* validateTraffic(spec: ServiceSpec): Errors {
   yield* optionalOneOf('spec.trafficDistribution', spec.trafficDistribution, distributions);
 }
 
-/** Rejects changes to immutable fields. Cluster IPs can only change when the type changes to or from ExternalName. */
+/**
+ * Rejects changes to immutable fields. Cluster IPs can only change when the type changes to or from
+ * ExternalName.
+ */
 function* validateServiceUpdate(spec: ServiceSpec, old: ServiceSpec): Errors {
   if (needsClusterIP(spec) && needsClusterIP(old)) {
     yield* validateChangedAddresses(spec, old);
@@ -200,7 +210,10 @@ function isHeadless({ clusterIP, clusterIPs }: ServiceSpec): boolean {
   return (clusterIPs?.[0] ?? clusterIP) === 'None';
 }
 
-/** Validates a change to `clusterIPs`. The secondary IP may be added or removed, but removing it requires `ipFamilyPolicy: SingleStack`. */
+/**
+ * Validates a change to `clusterIPs`. The secondary IP may be added or removed, but removing it requires
+ * `ipFamilyPolicy: SingleStack`.
+ */
 function* validateChangedAddresses(spec: ServiceSpec, old: ServiceSpec): Errors {
   if (isHeadless(spec) && isHeadless(old)) return;
   const [before, after] = [addressesOf(old), addressesOf(spec)];
@@ -218,7 +231,10 @@ function addressesOf({ clusterIP, clusterIPs }: ServiceSpec): readonly string[] 
   return clusterIPs ?? (clusterIP ? [clusterIP] : []);
 }
 
-/** Returns the indexes at which the two lists differ. If the lists have different lengths, only their first elements are compared. */
+/**
+ * Returns the indexes at which the two lists differ. If the lists have different lengths, only their first
+ * elements are compared.
+ */
 function changedIndexes(before: readonly string[], after: readonly string[]): number[] {
   const compared = before.length === after.length ? before.length : Math.min(before.length, after.length, 1);
   return before.slice(0, compared).flatMap((value, index) => (after[index] === value ? [] : [index]));
@@ -229,7 +245,8 @@ function* validateChangedFamilies(spec: ServiceSpec, old: ServiceSpec): Errors {
   const path = 'spec.ipFamilies[0]';
   if (before.length > after.length && addressesOf(spec).length === 0)
     yield invalid(path, after, 'primary ipFamily can not be unset');
-  // If the number of IP families has also changed, the error shows the cluster IPs instead of the families, as in upstream.
+  // If the number of IP families has also changed, the error shows the cluster IPs instead of the families,
+  // as in upstream.
   const shown = before.length === after.length ? after : addressesOf(spec);
   for (const _ of changedIndexes(before, after)) yield invalid(path, shown, 'may not change once set');
   if (before.length > 1 && after.length === 1 && spec.ipFamilyPolicy !== 'SingleStack') {

@@ -1,6 +1,6 @@
 /**
- * Converts between `events.k8s.io/v1` events and core events. They contain the same data under different field names; in
- * `events.k8s.io/v1`, the legacy fields have the prefix `deprecated`.
+ * Converts between `events.k8s.io/v1` events and core events. They contain the same data under different
+ * field names; in `events.k8s.io/v1`, the legacy fields have the prefix `deprecated`.
  */
 import type { KubeObject } from '../../../meta.ts';
 

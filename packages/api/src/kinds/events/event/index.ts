@@ -23,7 +23,9 @@ const conversion = {
   validateUpdate: validateEventUpdate,
 };
 
-/** These events are stored as core events. Defaults, validation and columns are applied after the conversion. */
+/**
+ * These events are stored as core events. Defaults, validation and columns are applied after the conversion.
+ */
 export const newEventRules: KindRules = {
   allowsCreateOnUpdate: true,
   conversions: { 'events.k8s.io/v1': conversion },
@@ -32,7 +34,10 @@ export const newEventRules: KindRules = {
   quota: neverCounted,
 };
 
-/** Validates a new `events.k8s.io/v1` event. The action and the reporting fields are required, and the deprecated fields must be empty. */
+/**
+ * Validates a new `events.k8s.io/v1` event. The action and the reporting fields are required, and the
+ * deprecated fields must be empty.
+ */
 function* validateNewEvent(event: Partial<EventsV1Event>): Errors {
   if (event.metadata?.name) yield* dnsSubdomain('metadata.name', event.metadata.name);
   yield* validateSeries(event);
@@ -61,7 +66,10 @@ function* validateSeries({ series }: Partial<EventsV1Event>): Errors {
   if (!series.lastObservedTime) yield required('series.lastObservedTime');
 }
 
-/** The fields that an update cannot change, each with its name in error messages. Only `series` records a repetition. */
+/**
+ * The fields that an update cannot change, each with its name in error messages. Only `series` records a
+ * repetition.
+ */
 const FIXED = {
   regarding: 'involvedObject',
   reason: 'reason',

@@ -20,7 +20,10 @@ export const resourceClaimQuota: QuotaRules<ResourceClaim> = {
   concerns: (name) => name.endsWith(DEVICES_MARK) || (name.startsWith('requests.') && name.includes('/')),
 };
 
-/** Returns a claim's quota usage. Each device counts against its DeviceClass and against the extended resources that the class provides. */
+/**
+ * Returns a claim's quota usage. Each device counts against its DeviceClass and against the extended
+ * resources that the class provides.
+ */
 function claimUsage(claim: Claim, nowMs: number, related?: RelatedObjects): MutableResourceList {
   const classes = related?.deviceClasses() ?? [];
   const byClass: MutableResourceList = {};
@@ -53,8 +56,8 @@ function deviceCounts({ spec }: Claim): Map<string, number> {
 }
 
 /**
- * If this claim was created for a pod's extended resource requests, returns that pod. If the pod has several such claims, it is returned
- * for only one of them, so that extra claims cannot bypass a quota.
+ * If this claim was created for a pod's extended resource requests, returns that pod. If the pod has several
+ * such claims, it is returned for only one of them, so that extra claims cannot bypass a quota.
  */
 function requestingPod(claim: Claim, related: RelatedObjects) {
   const owner = extendedClaimOwner(claim);

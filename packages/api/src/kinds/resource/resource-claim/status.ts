@@ -1,4 +1,7 @@
-/** Validates a ResourceClaim's status: the allocated devices, the pods that use them, and the state of each device. */
+/**
+ * Validates a ResourceClaim's status: the allocated devices, the pods that use them, and the state of each
+ * device.
+ */
 import { formatIp, parseIp, parseNetwork } from '@kubelab/component-base/ip';
 import { forbidden, invalid, validateEach } from '../../../field-errors.ts';
 import type {

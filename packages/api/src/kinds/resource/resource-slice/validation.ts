@@ -39,8 +39,8 @@ import * as check from '../checks.ts';
 
 const DEVICES_MAX = 128;
 /**
- * The maximum number of devices in a slice if any device has taints, counters or list attributes. It is lower than usual, because such
- * devices are larger.
+ * The maximum number of devices in a slice if any device has taints, counters or list attributes. It is lower
+ * than usual, because such devices are larger.
  */
 const LARGE_DEVICES_MAX = 64;
 const COUNTER_SETS_MAX = 8;

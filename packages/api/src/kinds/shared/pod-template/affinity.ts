@@ -109,8 +109,9 @@ function* validateTerm(term: Partial<PodAffinityTerm>, path: string): Errors {
 }
 
 /**
- * Validates `matchLabelKeys` and `mismatchLabelKeys`. By the time a pod is validated, these keys have been added to its label selector.
- * So if a key appears in the selector twice, the user must also have put it in `labelSelector`.
+ * Validates `matchLabelKeys` and `mismatchLabelKeys`. By the time a pod is validated, these keys have been
+ * added to its label selector. So if a key appears in the selector twice, the user must also have put it in
+ * `labelSelector`.
  */
 function* validateLabelKeys(term: Partial<PodAffinityTerm>, path: string): Errors {
   const { labelSelector, matchLabelKeys = [], mismatchLabelKeys = [] } = term;

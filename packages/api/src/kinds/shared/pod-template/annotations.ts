@@ -1,4 +1,7 @@
-/** Validates the pod annotations that have a meaning to Kubernetes itself. Some of them have been superseded by API fields. */
+/**
+ * Validates the pod annotations that have a meaning to Kubernetes itself. Some of them have been superseded
+ * by API fields.
+ */
 import { forbidden, invalid } from '../../../field-errors.ts';
 import type {
   AppArmorProfile,
@@ -45,7 +48,10 @@ export function* validatePodAnnotations(annotations: Annotations, spec: PodSpec,
   }
 }
 
-/** Returns whether the text is a valid pod deletion cost: a 32-bit integer that does not begin with a plus sign or a needless zero. */
+/**
+ * Returns whether the text is a valid pod deletion cost: a 32-bit integer that does not begin with a plus
+ * sign or a needless zero.
+ */
 function isDeletionCost(text: string): boolean {
   return /^(0|-\d+|[1-9]\d*)$/.test(text) && Number(text) <= INT32_MAX && Number(text) >= -INT32_MAX - 1;
 }
@@ -56,7 +62,10 @@ function* validateSeccomp(profile: string, path: string): Errors {
   else yield invalid(path, profile, 'must be a valid seccomp profile');
 }
 
-/** Converts an AppArmor annotation to the field that replaces it. Returns undefined if it does not name a valid profile. */
+/**
+ * Converts an AppArmor annotation to the field that replaces it. Returns undefined if it does not name a
+ * valid profile.
+ */
 export function appArmorProfileOf(annotation: string | undefined): AppArmorProfile | undefined {
   if (annotation === 'unconfined') return { type: 'Unconfined' };
   if (annotation === 'runtime/default') return { type: 'RuntimeDefault' };
@@ -64,10 +73,16 @@ export function appArmorProfileOf(annotation: string | undefined): AppArmorProfi
   return localhostProfile === undefined ? undefined : { type: 'Localhost', localhostProfile };
 }
 
-/** The profiles that the server copied from annotations. Only a field that the client set silences the deprecation warning. */
+/**
+ * The profiles that the server copied from annotations. Only a field that the client set silences the
+ * deprecation warning.
+ */
 export const profilesFromAnnotations = new WeakSet<AppArmorProfile>();
 
-/** Gives each container of a new pod the AppArmor profile that its annotation names, unless the container sets or inherits that field. */
+/**
+ * Gives each container of a new pod the AppArmor profile that its annotation names, unless the container sets
+ * or inherits that field.
+ */
 export function copyAppArmorAnnotations({ metadata: { annotations }, spec }: Pod): void {
   if (annotations === undefined || spec.os?.name === 'windows') return;
   for (const [, container] of containersOf(spec)) {
@@ -97,7 +112,10 @@ export function* validatePodAnnotationsUpdate(pod: Pod, old: Pod): Errors {
   }
 }
 
-/** Checks that a seccomp or AppArmor profile that is set by both a field and an annotation has the same value in both. */
+/**
+ * Checks that a seccomp or AppArmor profile that is set by both a field and an annotation has the same value
+ * in both.
+ */
 export function* validateProfilesMatch(
   { annotations = {} }: Pick<ObjectMeta, 'annotations'>,
   spec: PodSpec,
@@ -143,7 +161,10 @@ export function containersOf(spec: PodSpec): readonly (readonly [path: string, c
   );
 }
 
-/** Returns whether any container passes `test`. This is cheaper than `containersOf`, so it suits rules that apply to few pods. */
+/**
+ * Returns whether any container passes `test`. This is cheaper than `containersOf`, so it suits rules that
+ * apply to few pods.
+ */
 export function someContainer(spec: PodSpec, test: (container: AnyContainer) => boolean): boolean {
   return (
     (spec.containers ?? []).some(test) ||

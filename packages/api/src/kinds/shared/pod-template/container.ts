@@ -1,4 +1,7 @@
-/** Validates one container: its name, image, ports and mounts, and the fields that only some kinds of containers may have. */
+/**
+ * Validates one container: its name, image, ports and mounts, and the fields that only some kinds of
+ * containers may have.
+ */
 import {
   duplicate,
   fieldNotFound,
@@ -205,7 +208,10 @@ function* validateMounts(container: AnyContainer, context: PodContext, path: str
   }
 }
 
-/** Validates `volumeDevices`. A raw block device must come from a PersistentVolumeClaim, and cannot also be mounted. */
+/**
+ * Validates `volumeDevices`. A raw block device must come from a PersistentVolumeClaim, and cannot also be
+ * mounted.
+ */
 function* validateDevices(container: AnyContainer, context: PodContext, path: string): Errors {
   const mounts = container.volumeMounts ?? [];
   const [names, paths] = [new Set<string>(), new Set<string>()];

@@ -1,4 +1,6 @@
-/** Defaulting for pod specs, including their containers and volumes. Applies to both pods and pod templates. */
+/**
+ * Defaulting for pod specs, including their containers and volumes. Applies to both pods and pod templates.
+ */
 import type { EnvVarSource } from '../../../generated/kinds.ts';
 import type {
   Container,
@@ -51,7 +53,10 @@ const INIT_CONTAINER_ANNOTATIONS = ['alpha', 'beta'].flatMap((stage) =>
   ['init-containers', 'init-container-statuses'].map((name) => `pod.${stage}.kubernetes.io/${name}`),
 );
 
-/** Removes the annotations that declared init containers before the field existed, so that no old kubelet acts on them. */
+/**
+ * Removes the annotations that declared init containers before the field existed, so that no old kubelet acts
+ * on them.
+ */
 export function dropInitContainerAnnotations(metadata: NewMeta | undefined): void {
   if (metadata?.annotations === undefined) return;
   for (const key of INIT_CONTAINER_ANNOTATIONS) Reflect.deleteProperty(metadata.annotations, key);
@@ -88,7 +93,10 @@ const REGISTRY = /([a-zA-Z0-9]+([-.]+[a-zA-Z0-9]+)*|\[[\da-fA-F:]+\])(:\d+)?/.so
 const PATH_SEGMENT = /[a-z0-9]+((\.|__?|-+)[a-z0-9]+)*/.source;
 const LATEST_IMAGE = new RegExp(`^(${REGISTRY}/)?${PATH_SEGMENT}(/${PATH_SEGMENT})*(:latest(@.+)?)?$`);
 
-/** Returns the default `imagePullPolicy`. An untagged or `latest` image may change, so it is always pulled if its name is valid. */
+/**
+ * Returns the default `imagePullPolicy`. An untagged or `latest` image may change, so it is always pulled if
+ * its name is valid.
+ */
 export function pullPolicyOf(image: string): 'Always' | 'IfNotPresent' {
   return image.length <= IMAGE_CHARACTERS_MAX && LATEST_IMAGE.test(image) ? 'Always' : 'IfNotPresent';
 }

@@ -66,7 +66,10 @@ function* validateValueFrom(source: EnvVarSource, value: string | undefined, pat
   else if (count > 1) yield invalid(path, '', 'may not have more than one field specified at a time');
 }
 
-/** All known `fieldRef` paths. Only some of them can be used in an environment variable or a downward API volume. */
+/**
+ * All known `fieldRef` paths. Only some of them can be used in an environment variable or a downward API
+ * volume.
+ */
 const KNOWN_FIELDS = new Set([
   ...ENV_FIELDS,
   ...FILE_FIELDS,

@@ -8,8 +8,8 @@ export function* descendingPath(file: string, path: string): Errors {
 }
 
 /**
- * Rejects paths that are absolute, contain a `..` segment or begin with `..`. That prefix is reserved for the kubelet's atomic volume
- * updates.
+ * Rejects paths that are absolute, contain a `..` segment or begin with `..`. That prefix is reserved for the
+ * kubelet's atomic volume updates.
  */
 export function unreservedPath(file: string, path: string): Errors {
   // Fast path: every pod has some paths, and almost all of them are valid.

@@ -10,7 +10,10 @@ interface Handler extends Pick<LifecycleHandler, 'exec' | 'httpGet' | 'tcpSocket
   grpc?: { port?: number | undefined } | undefined;
 }
 
-/** Validates a probe. `graceSeconds` is the pod's termination grace period, which a `sleep` handler must not exceed. */
+/**
+ * Validates a probe. `graceSeconds` is the pod's termination grace period, which a `sleep` handler must not
+ * exceed.
+ */
 export function* validateProbe(
   probe: Probe | undefined,
   kind: 'livenessProbe' | 'readinessProbe' | 'startupProbe',
@@ -53,7 +56,10 @@ export function* validateLifecycle(
   if (stopSignal !== undefined) yield* validateStopSignal(stopSignal, system, `${path}.stopSignal`);
 }
 
-/** Validates `lifecycle.stopSignal`. The pod must set `spec.os`, because the valid signals depend on the operating system. */
+/**
+ * Validates `lifecycle.stopSignal`. The pod must set `spec.os`, because the valid signals depend on the
+ * operating system.
+ */
 function* validateStopSignal(signal: string, system: string | undefined, path: string): Errors {
   if (system === undefined) yield forbidden(path, 'may not be set for containers with empty `spec.os.name`');
   const known = system === 'windows' ? WINDOWS_SIGNALS : LINUX_SIGNALS;

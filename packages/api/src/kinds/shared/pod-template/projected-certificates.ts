@@ -1,4 +1,7 @@
-/** Validates the certificates that a projected volume may contain: a signer's trust anchors, and a certificate for the pod itself. */
+/**
+ * Validates the certificates that a projected volume may contain: a signer's trust anchors, and a certificate
+ * for the pod itself.
+ */
 import { invalid, notSupported, required } from '../../../field-errors.ts';
 import type { ClusterTrustBundleProjection, PodCertificateProjection } from '../../../generated/types.ts';
 import type { Errors } from '../checks.ts';

@@ -1,4 +1,6 @@
-/** Validates a pod's `resourceClaims` (dynamic resource allocation) and the containers' references to them. */
+/**
+ * Validates a pod's `resourceClaims` (dynamic resource allocation) and the containers' references to them.
+ */
 import { duplicate, fieldNotFound, invalid, required, unique, withPaths } from '../../../field-errors.ts';
 import type { PodResourceClaim, ResourceRequirements } from '../../../generated/types.ts';
 import { dnsLabel, dnsSubdomain, type Errors, requiredAs } from '../checks.ts';
@@ -28,7 +30,8 @@ export function* validatePodResourceClaims(
 }
 
 /**
- * Validates a container's `resources.claims`. Each entry must be unique and reference one of the pod's claims, or a request in that claim.
+ * Validates a container's `resources.claims`. Each entry must be unique and reference one of the pod's
+ * claims, or a request in that claim.
  */
 export function* validateClaimUse(
   claims: ResourceRequirements['claims'],

@@ -69,8 +69,8 @@ export function* validatePodSecurityContext(spec: PodSpec, path: string): Errors
 }
 
 /**
- * Returns `hostNetwork` or `hostIPC` if the pod shares this sysctl's kernel namespace with the host. Setting the sysctl would then affect
- * the host.
+ * Returns `hostNetwork` or `hostIPC` if the pod shares this sysctl's kernel namespace with the host. Setting
+ * the sysctl would then affect the host.
  */
 function sharedWithHost(sysctl: string, spec: PodSpec): 'hostNetwork' | 'hostIPC' | undefined {
   const name = (sysctl ?? '').replaceAll('/', '.');
@@ -79,7 +79,9 @@ function sharedWithHost(sysctl: string, spec: PodSpec): 'hostNetwork' | 'hostIPC
   return spec.hostIPC === true && isIpc ? 'hostIPC' : undefined;
 }
 
-/** Validates a container's security context. `hasOwnUsers` is true if the pod runs in its own user namespace. */
+/**
+ * Validates a container's security context. `hasOwnUsers` is true if the pod runs in its own user namespace.
+ */
 export function* validateSecurityContext(
   context: SecurityContext | undefined,
   path: string,

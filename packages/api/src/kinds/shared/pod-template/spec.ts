@@ -90,7 +90,8 @@ function* validateAllContainers(
   { isPod, claims = [] }: PodSpecRules,
   volumes: Map<string, Volume>,
 ): Errors {
-  // A StatefulSet's volume claim template overrides a volume with the same name, just as it does in the StatefulSet's pods.
+  // A StatefulSet's volume claim template overrides a volume with the same name, just as it does in the
+  // StatefulSet's pods.
   for (const name of claims) volumes.set(name, { name, persistentVolumeClaim: { claimName: name } });
   const context: PodContext = {
     volumes,
@@ -109,7 +110,10 @@ function* validateAllContainers(
   yield* validateEphemeralContainers(ephemeralContainers, others, context, `${path}.ephemeralContainers`);
 }
 
-/** With hostNetwork, `hostPort` must equal `containerPort`. A template may omit `hostPort`, because it is defaulted in the pods. */
+/**
+ * With hostNetwork, `hostPort` must equal `containerPort`. A template may omit `hostPort`, because it is
+ * defaulted in the pods.
+ */
 function* validateHostNetworkPorts(spec: PodSpec, path: string, isPod: boolean): Errors {
   if (spec.hostNetwork !== true) return;
   for (const [index, container] of (spec.containers ?? []).entries()) {
@@ -199,7 +203,10 @@ function usesFiles({ env }: AnyContainer): boolean {
   return env?.some(({ valueFrom }) => valueFrom?.fileKeyRef !== undefined) === true;
 }
 
-/** Checks that each `fileKeyRef` references an emptyDir volume, which is where init containers write environment files. */
+/**
+ * Checks that each `fileKeyRef` references an emptyDir volume, which is where init containers write
+ * environment files.
+ */
 function* validateEnvFiles(spec: PodSpec, path: string): Errors {
   if (!someContainer(spec, usesFiles)) return;
   for (const [at, { env }] of containersOf(spec)) {

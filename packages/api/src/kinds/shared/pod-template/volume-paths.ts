@@ -1,9 +1,15 @@
-/** Warns about conflicting paths in a volume: two files have the same path, or one file's path is a parent directory of another's. */
+/**
+ * Warns about conflicting paths in a volume: two files have the same path, or one file's path is a parent
+ * directory of another's.
+ */
 import type { Volume, VolumeProjection } from '../../../generated/types.ts';
 
 interface PlacedFile {
   readonly path: string;
-  /** Names the source that provides the file in a projected volume. Empty for other volumes, which have only one source. */
+  /**
+   * Names the source that provides the file in a projected volume. Empty for other volumes, which have only
+   * one source.
+   */
   readonly source: string;
 }
 

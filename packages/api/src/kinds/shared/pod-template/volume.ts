@@ -1,6 +1,6 @@
 /**
- * Validates a pod's volumes. Each needs a valid name and exactly one source. The checks for source types that only pods can use, and not
- * PersistentVolumes, are also here.
+ * Validates a pod's volumes. Each needs a valid name and exactly one source. The checks for source types that
+ * only pods can use, and not PersistentVolumes, are also here.
  */
 import {
   duplicate,
@@ -67,8 +67,8 @@ const SOURCES: SourceRules<Volume> = {
 const SOURCE_NAMES = Object.keys(SOURCES);
 
 /**
- * Validates a pod's volumes and returns the valid ones. Containers may only mount those. `podName` is used to derive the claim names of
- * ephemeral volumes, and is undefined for templates.
+ * Validates a pod's volumes and returns the valid ones. Containers may only mount those. `podName` is used to
+ * derive the claim names of ephemeral volumes, and is undefined for templates.
  */
 export function* validateVolumes(
   volumes: readonly Volume[],
@@ -213,7 +213,9 @@ function* validateDownwardFile(item: DownwardAPIVolumeFile, path: string): Error
   yield* validateMode(item.mode, `${path}.mode`);
 }
 
-/** Validates a projected volume. All sources are written to one directory, so their file paths must be unique. */
+/**
+ * Validates a projected volume. All sources are written to one directory, so their file paths must be unique.
+ */
 function* validateProjected({ defaultMode, sources }: ProjectedVolumeSource, path: string): Errors {
   yield* validateMode(defaultMode, `${path}.defaultMode`);
   const taken = new Set<string>();

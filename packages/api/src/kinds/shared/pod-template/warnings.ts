@@ -51,7 +51,10 @@ const USE_APPARMOR_FIELD = 'deprecated since v1.30; use the "appArmorProfile" fi
 
 type PlacedContainer = readonly [container: Container, path: string];
 
-/** Returns the warnings for a pod or pod template. `path` is the template's field path with a trailing dot, or empty for a pod. */
+/**
+ * Returns the warnings for a pod or pod template. `path` is the template's field path with a trailing dot, or
+ * empty for a pod.
+ */
 export function* podWarnings(template: PodTemplateSpec | undefined, path: string): Iterable<string> {
   const { spec, metadata } = template ?? {};
   if (spec === undefined) return;
@@ -175,7 +178,10 @@ function* repeated<T>(
   }
 }
 
-/** Warns about duplicate environment variables. There is no warning if the later value extends the earlier one, as in `$(PATH):/more`. */
+/**
+ * Warns about duplicate environment variables. There is no warning if the later value extends the earlier
+ * one, as in `$(PATH):/more`.
+ */
 function* environmentWarnings({ env }: Container, path: string): Iterable<string> {
   if (env === undefined || env.length < 2) return;
   const seen = new Set<string>();

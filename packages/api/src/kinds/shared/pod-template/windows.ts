@@ -52,7 +52,10 @@ function asksForHost({ securityContext }: AnyContainer): boolean {
   return securityContext?.windowsOptions?.hostProcess !== undefined;
 }
 
-/** Checks that either all or none of a pod's containers are HostProcess containers, and that a HostProcess pod uses `hostNetwork`. */
+/**
+ * Checks that either all or none of a pod's containers are HostProcess containers, and that a HostProcess pod
+ * uses `hostNetwork`.
+ */
 export function* validateHostProcesses(spec: PodSpec, path: string): Errors {
   const whole = spec.securityContext?.windowsOptions?.hostProcess;
   if (whole === undefined && !someContainer(spec, asksForHost)) return;

@@ -42,7 +42,10 @@ export const hostPorts: Check = {
   },
 };
 
-/** Probes and hooks may only target the pod itself. Otherwise a pod could make the kubelet reach addresses that only nodes can reach. */
+/**
+ * Probes and hooks may only target the pod itself. Otherwise a pod could make the kubelet reach addresses
+ * that only nodes can reach.
+ */
 export const hostProbesAndHostLifecycle: Check = {
   id: 'hostProbesAndHostLifecycle',
   level: 'baseline',

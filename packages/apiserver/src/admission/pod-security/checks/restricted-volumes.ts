@@ -4,7 +4,10 @@ const ALLOWED = new Set(
   'configMap csi downwardAPI emptyDir ephemeral image persistentVolumeClaim projected secret'.split(' '),
 );
 
-/** A pod must request storage through PersistentVolumeClaims, instead of referring to storage servers or disks directly. */
+/**
+ * A pod must request storage through PersistentVolumeClaims, instead of referring to storage servers or disks
+ * directly.
+ */
 export const restrictedVolumes: Check = {
   id: 'restrictedVolumes',
   level: 'restricted',

@@ -15,7 +15,10 @@ const POD_ANNOTATION = 'seccomp.security.alpha.kubernetes.io/pod';
 const CONTAINER_ANNOTATION = 'container.seccomp.security.alpha.kubernetes.io/';
 const reason = 'seccompProfile';
 
-/** The seccomp profile must not turn off system call filtering. Up to policy version 1.18, the profile is read from annotations. */
+/**
+ * The seccomp profile must not turn off system call filtering. Up to policy version 1.18, the profile is read
+ * from annotations.
+ */
 export const seccompProfileBaseline: Check = {
   id: 'seccompProfile_baseline',
   level: 'baseline',

@@ -31,7 +31,10 @@ export function extraNames(given: readonly string[], fail: (why: string) => neve
   return wrong === undefined ? names : fail(`"${wrong}" is not a DNS name or an IP address`);
 }
 
-/** Translates a ClusterConfiguration into lab settings. `extraMounts` are the mounts of the first control plane node. */
+/**
+ * Translates a ClusterConfiguration into lab settings. `extraMounts` are the mounts of the first control
+ * plane node.
+ */
 export function clusterSettings(
   comparison: Comparison,
   extraMounts: readonly NodeMount[],
@@ -90,7 +93,10 @@ const ACCOUNT_KEY_FLAGS = [
   ['controller-manager', 'service-account-private-key-file'],
 ] as const;
 
-/** kubeadm keeps a mounted service account key, and gives it to every component. Adds the flags that are missing. */
+/**
+ * kubeadm keeps a mounted service account key, and gives it to every component. Adds the flags that are
+ * missing.
+ */
 function shareAccountKey(
   parts: readonly { readonly part: Part; readonly flags: ComponentFlag[] }[],
   tell: Tell,

@@ -25,8 +25,8 @@ type FlagRule = (setting: Setting) => string | void;
 const IS_MANAGED = 'kubelab manages this flag';
 const MANAGED = rejected(IS_MANAGED);
 /**
- * kind configurations set `--bind-address` so that Prometheus can scrape the component. A lab does not need the flag, because pods can
- * always reach the component.
+ * kind configurations set `--bind-address` so that Prometheus can scrape the component. A lab does not need
+ * the flag, because pods can always reach the component.
  */
 const BIND_ADDRESS = always(['0.0.0.0', '::'], MANAGED);
 const GATES: FlagRule = (setting) => usableGates(splitList(setting.text), setting.tell, true).join(',');
@@ -70,8 +70,8 @@ const RULES: Readonly<Record<Part, Readonly<Record<string, FlagRule>>>> = {
   'controller-manager': {
     ...SERVING('10257', '/etc/kubernetes/controller-manager.conf'),
     'cluster-name': NO_EFFECT,
-    // Accept both an empty value and `external`. Upstream's controller manager runs the same controllers for both values, because it has no
-    // built-in cloud controllers.
+    // Accept both an empty value and `external`. Upstream's controller manager runs the same controllers for
+    // both values, because it has no built-in cloud controllers.
     'cloud-provider': always(['', 'external'], (setting) => setting.fail('expected "external"')),
   },
 };
@@ -80,8 +80,8 @@ const RULES: Readonly<Record<Part, Readonly<Record<string, FlagRule>>>> = {
 const ACCESS_FLAG = /auth|admission|encryption|^oidc-|^service-account-/;
 
 /**
- * Flags that the API server accepts but does not implement. Each function reports whether the given value asks for stricter behaviour than
- * the server has.
+ * Flags that the API server accepts but does not implement. Each function reports whether the given value
+ * asks for stricter behaviour than the server has.
  */
 const RESTRICTS: Readonly<Record<string, (value: string) => boolean>> = {
   'tls-min-version': (value) => !/^(VersionTLS1[012])?$/.test(value),
@@ -90,8 +90,8 @@ const RESTRICTS: Readonly<Record<string, (value: string) => boolean>> = {
 };
 
 /**
- * Returns the flag value to pass to kubelab's component. If the flag is not passed on, returns undefined and reports it where
- * necessary.
+ * Returns the flag value to pass to kubelab's component. If the flag is not passed on, returns undefined and
+ * reports it where necessary.
  */
 export function componentFlag(part: Part, setting: Setting): string | undefined {
   const { key: name, text } = setting;

@@ -1,6 +1,6 @@
 /**
- * Pure functions that generate the kubeadm configuration that kind would create for a node. The result has only the parts that patches can
- * refer to, and all of its scalars are strings.
+ * Pure functions that generate the kubeadm configuration that kind would create for a node. The result has
+ * only the parts that patches can refer to, and all of its scalars are strings.
  */
 
 export type Tree = Readonly<Record<string, unknown>>;
@@ -44,8 +44,8 @@ export function versionFor(minor: number): KubeadmVersion {
 }
 
 /**
- * Generates the kubeadm documents. Node-specific values, such as the address, are included as empty placeholders. Leaving them out would
- * shift list items, which JSON patches refer to by index.
+ * Generates the kubeadm documents. Node-specific values, such as the address, are included as empty
+ * placeholders. Leaving them out would shift list items, which JSON patches refer to by index.
  */
 export function generateDocuments(input: DocumentInput): Documents {
   const { version, podSubnet, serviceSubnet } = input;
@@ -105,14 +105,17 @@ export function generateDocuments(input: DocumentInput): Documents {
 }
 
 /**
- * Reports whether the key is `extraArgs` or `kubeletExtraArgs`. These fields are maps up to v1beta3, and lists of names and values in
- * v1beta4.
+ * Reports whether the key is `extraArgs` or `kubeletExtraArgs`. These fields are maps up to v1beta3, and
+ * lists of names and values in v1beta4.
  */
 export function isArgsKey(key: string): boolean {
   return key === 'extraArgs' || key === 'kubeletExtraArgs';
 }
 
-/** Converts flags to a map, from either the v1beta3 map form or the v1beta4 list form. A repeated flag has a list of values. */
+/**
+ * Converts flags to a map, from either the v1beta3 map form or the v1beta4 list form. A repeated flag has a
+ * list of values.
+ */
 export function argsMap(value: unknown): Tree {
   if (!Array.isArray(value)) return isTree(value) ? value : {};
   const groups = Map.groupBy(value.filter(isTree), (arg) => String(arg['name']));

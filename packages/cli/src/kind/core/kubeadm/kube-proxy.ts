@@ -49,8 +49,8 @@ export function proxySettingsBy(apply: (rules: Rules) => void): ProxySettings {
     'conntrack.tcpCloseWaitTimeout': duration('conntrack-tcp-timeout-close-wait'),
     logging: NO_EFFECT,
   });
-  // If the kind configuration serves plain HTTP metrics on port 10249 of the node's address, turn off kube-proxy's HTTPS server, which
-  // would use the same port.
+  // If the kind configuration serves plain HTTP metrics on port 10249 of the node's address, turn off
+  // kube-proxy's HTTPS server, which would use the same port.
   if (/^(?!127\.|\[::1\]).*:10249$/.test(settings.args['metrics-bind-address'] ?? ''))
     settings.args['secure-port'] = '0';
   return settings;

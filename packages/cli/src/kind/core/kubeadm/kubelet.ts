@@ -25,8 +25,8 @@ const MANAGED = rejected('kubelab manages this setting');
 const refused = (why: string) => (setting: Setting) => setting.refuse(why);
 
 /**
- * Upstream kubelet settings that cannot be configured in kubelab's kubelet. Each entry gives the configuration field, the upstream flag and
- * the rule for handling it.
+ * Upstream kubelet settings that cannot be configured in kubelab's kubelet. Each entry gives the
+ * configuration field, the upstream flag and the rule for handling it.
  */
 const FIXED: readonly (readonly [field: string, flag: string, rule: Rule])[] = [
   ['authentication.anonymous.enabled', 'anonymous-auth', always(['false'], AUTHORIZED)],

@@ -1,4 +1,7 @@
-/** Converts the files in kubeadm's `patches.directory` into patches of kubeadm's configuration documents. Pure. */
+/**
+ * Converts the files in kubeadm's `patches.directory` into patches of kubeadm's configuration documents.
+ * Pure.
+ */
 import { posix } from 'node:path';
 import { isWithin, mountAt, type NodeMount, type Part, PARTS, PROGRAM_NAMES } from '@kubelab/lab/plan';
 import { splitKubeletArg } from '../../../core/kubelet-args.ts';
@@ -7,7 +10,9 @@ import { SECTIONS } from './cluster.ts';
 import { isTree, type Tree } from './documents.ts';
 import { type ParseYaml, type Patch, withoutHeader } from './patches.ts';
 
-/** Reads the files in a host folder whose names match `wanted`, and returns their contents keyed by file name. */
+/**
+ * Reads the files in a host folder whose names match `wanted`, and returns their contents keyed by file name.
+ */
 export type ReadFolder = (folder: string, wanted: RegExp) => Readonly<Record<string, string>>;
 
 export interface FolderReader {
@@ -15,20 +20,23 @@ export interface FolderReader {
   readonly readFolder: ReadFolder;
 }
 
-/** Matches kubeadm's patch file names, `target[suffix][+patchtype].extension`. kubeadm skips all other files. */
+/**
+ * Matches kubeadm's patch file names, `target[suffix][+patchtype].extension`. kubeadm skips all other files.
+ */
 const FILE_NAME =
   /^(etcd|kube-apiserver|kube-controller-manager|kube-scheduler|kubeletconfiguration|corednsdeployment).*\.(json|yaml)$/;
 
 const ADDS_FLAG = /^\/spec\/containers\/0\/(command|args)\/-$/;
 /**
- * Matches the static pod fields on which a patch has no effect. The name fields only identify the patch's target. Resource requests
- * stay those of kubeadm.
+ * Matches the static pod fields on which a patch has no effect. The name fields only identify the patch's
+ * target. Resource requests stay those of kubeadm.
  */
 const WITHOUT_EFFECT =
   /^\/(apiVersion|kind|metadata\/name(space)?|spec\/containers\/\d+\/(name|resources\/requests(\/.*)?))$/;
 
 /**
- * Reads the patches in a node's `directory`, in the order that kubeadm applies them. `mounts` maps that directory to a folder on the host.
+ * Reads the patches in a node's `directory`, in the order that kubeadm applies them. `mounts` maps that
+ * directory to a folder on the host.
  */
 export function folderPatches(
   directory: string,
@@ -59,7 +67,10 @@ export function folderPatches(
     });
 }
 
-/** Converts a static pod patch. Flags that a JSON patch appends become `extraArgs`; all other changes are rejected. */
+/**
+ * Converts a static pod patch. Flags that a JSON patch appends become `extraArgs`; all other changes are
+ * rejected.
+ */
 function podPatches(path: string, part: Part | undefined, content: unknown, tell: Tell): Patch[] {
   const operations = Array.isArray(content)
     ? content.filter(isTree)

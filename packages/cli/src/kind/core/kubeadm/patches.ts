@@ -29,7 +29,10 @@ export interface Patch {
   readonly appendsFlags?: boolean;
 }
 
-/** Reads the patches of the cluster or of a node, in the order in which they are applied: merge patches, then JSON patches. */
+/**
+ * Reads the patches of the cluster or of a node, in the order in which they are applied: merge patches, then
+ * JSON patches.
+ */
 export function readPatches(fields: Fields, parseYaml: ParseYaml): Patch[] {
   const merges = fields.list('kubeadmConfigPatches', (text, path) => {
     if (typeof text !== 'string')
@@ -62,8 +65,8 @@ export function hasPatchFor(patches: readonly Patch[], version: KubeadmVersion):
 }
 
 /**
- * Applies the patches. A patch that the kind tool would ignore is skipped and reported through `tell`. Throws a usage error if a JSON patch
- * cannot be applied.
+ * Applies the patches. A patch that the kind tool would ignore is skipped and reported through `tell`. Throws
+ * a usage error if a JSON patch cannot be applied.
  */
 export function applyPatches(
   documents: Documents,
@@ -81,8 +84,8 @@ export function applyPatches(
     const version = String(documents[kind]['apiVersion']);
     if (patch.apiVersion === '' || patch.apiVersion === version)
       result[kind] = applyPatch(result[kind], patch, tell);
-    // Projects that test several Kubernetes versions often repeat a patch for each kubeadm version. So report a skipped patch only if its
-    // kind has no patch for the current version.
+    // Projects that test several Kubernetes versions often repeat a patch for each kubeadm version. So report
+    // a skipped patch only if its kind has no patch for the current version.
     else if (!patches.some((other) => other.kind === kind && other.apiVersion === version))
       skip(`it targets ${patch.apiVersion}, but ${kind} uses ${version}; remove its version to apply it`);
   }
@@ -101,7 +104,10 @@ function applyPatch(document: Tree, patch: Patch, tell: (notice: string) => void
     }
   }
   const hasLists = String(document['apiVersion']).endsWith('v1beta4');
-  /** Merges flags by name and appends to `certSANs`, as kind does. A plain merge patch would replace these lists. */
+  /**
+   * Merges flags by name and appends to `certSANs`, as kind does. A plain merge patch would replace these
+   * lists.
+   */
   const withMergedLists = (target: unknown, changes: Tree, at: string): Tree => {
     const entries = Object.entries(changes).flatMap(([key, value]): [string, unknown][] => {
       const old = isTree(target) ? target[key] : undefined;

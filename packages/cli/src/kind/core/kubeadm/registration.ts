@@ -16,7 +16,8 @@ export interface Registration {
   /** The node's taints. Undefined unless the patches replace kubeadm's default taints. */
   taints?: readonly string[];
   /**
-   * The node's labels. The lab sets them through the API, because there are labels that a kubelet is not allowed to set on its own Node.
+   * The node's labels. The lab sets them through the API, because there are labels that a kubelet is not
+   * allowed to set on its own Node.
    */
   labels?: Readonly<Record<string, string>>;
   readonly args: Record<string, string>;
@@ -24,8 +25,8 @@ export interface Registration {
 }
 
 /**
- * Translates a node's InitConfiguration or JoinConfiguration. `configArgs` are the flags from the KubeletConfiguration; the node's
- * `kubeletExtraArgs` override them.
+ * Translates a node's InitConfiguration or JoinConfiguration. `configArgs` are the flags from the
+ * KubeletConfiguration; the node's `kubeletExtraArgs` override them.
  */
 export function registrationOf(
   kind: 'InitConfiguration' | 'JoinConfiguration',

@@ -1,11 +1,17 @@
-/** Finds the settings that patches have changed in a generated kubeadm document, and defines the rules that translate them. Pure. */
+/**
+ * Finds the settings that patches have changed in a generated kubeadm document, and defines the rules that
+ * translate them. Pure.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { UsageError } from '@kubelab/component-base';
 import { flagValue } from '../../../core/fields.ts';
 import type { Tell } from '../../../core/notices.ts';
 import { argsMap, type DocumentKind, type Documents, isArgsKey, isTree } from './documents.ts';
 
-/** Matches the flags and fields that only tune performance, the startup of kubeadm, or where its images come from. */
+/**
+ * Matches the flags and fields that only tune performance, the startup of kubeadm, or where its images come
+ * from.
+ */
 const TUNING = new RegExp(
   [
     '^(kube-?api-?(qps|burst)|concurrent-.*-syncs|delete-collection-workers|http2-max-streams.*|.*watch-cache.*)$',
@@ -70,8 +76,8 @@ export class Setting {
 
 export type Rule = (setting: Setting) => void;
 /**
- * Maps the path of a setting to its rule. The rule is called with the whole value at that path. A path such as `a.b.*` matches each key
- * below `a.b` that has no more specific rule.
+ * Maps the path of a setting to its rule. The rule is called with the whole value at that path. A path such
+ * as `a.b.*` matches each key below `a.b` that has no more specific rule.
  */
 export type Rules = Readonly<Record<string, Rule>>;
 
@@ -89,8 +95,8 @@ export const rejected =
     setting.reject(why);
 
 /**
- * Returns a rule for a setting that cannot be changed in kubelab. The rule accepts `values`, which describe what kubelab does anyway. Any
- * other value is passed to `otherwise`.
+ * Returns a rule for a setting that cannot be changed in kubelab. The rule accepts `values`, which describe
+ * what kubelab does anyway. Any other value is passed to `otherwise`.
  */
 export const always =
   (values: readonly string[], otherwise: Rule): Rule =>
@@ -101,8 +107,8 @@ export const always =
 export const NO_EQUIVALENT = rejected('kubelab has no equivalent');
 
 /**
- * Calls a rule for each setting that patches have added or changed. `otherwise` is called for settings without a rule, and `removed` for
- * settings that patches have removed.
+ * Calls a rule for each setting that patches have added or changed. `otherwise` is called for settings
+ * without a rule, and `removed` for settings that patches have removed.
  */
 export function translate(
   kind: DocumentKind,

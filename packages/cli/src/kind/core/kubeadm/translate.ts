@@ -1,6 +1,7 @@
 /**
- * Pure functions that translate the kubeadm patches in a kind configuration file to lab settings. They generate the same kubeadm documents
- * as kind, apply the patches in the same order as kind, and translate what the patches changed.
+ * Pure functions that translate the kubeadm patches in a kind configuration file to lab settings. They
+ * generate the same kubeadm documents as kind, apply the patches in the same order as kind, and translate
+ * what the patches changed.
  */
 import { posix } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
@@ -45,16 +46,21 @@ function hasAccountKey(extraMounts: readonly NodeMount[], { readFolder }: Folder
   return 'sa.key' in readFolder(posix.dirname(file), /^sa\.key$/);
 }
 
-/** Returns the settings of the cluster and of kube-proxy, and one registration for each node, in the same order as the nodes. */
+/**
+ * Returns the settings of the cluster and of kube-proxy, and one registration for each node, in the same
+ * order as the nodes.
+ */
 export function kubeadmSettings(input: KubeadmInput, tell: Tell) {
   const { nodes, first } = input;
   const generated = generateDocuments({ ...input, version: chooseVersion(input, tell) });
   const shared = applyPatches(generated, input.patches, tell);
   const ofFirst = applyPatches(shared, first.patches, tell);
-  // The cluster, kubelet and kube-proxy settings come from the first node, after its patches are applied. This is because `kubeadm init`
-  // uploads that node's settings, and the other nodes download them.
+  // The cluster, kubelet and kube-proxy settings come from the first node, after its patches are applied.
+  // This is because `kubeadm init` uploads that node's settings, and the other nodes download them.
   const uploaded = { generated, patched: ofFirst, tell };
-  /** Applies the patches in a node's `patches.directory` on top of the settings that `kubeadm init` uploaded. */
+  /**
+   * Applies the patches in a node's `patches.directory` on top of the settings that `kubeadm init` uploaded.
+   */
   const withFolder = (node: PatchedNode, registration: Tree): Comparison => {
     const directory = valueAt(registration, ['patches', 'directory']);
     if (typeof directory !== 'string' || directory === '') return uploaded;
@@ -76,8 +82,8 @@ export function kubeadmSettings(input: KubeadmInput, tell: Tell) {
 }
 
 /**
- * Chooses the kubeadm API version from the node image, as kind does. Without an image, it chooses v1beta3 if there are patches for v1beta3
- * but none for v1beta4.
+ * Chooses the kubeadm API version from the node image, as kind does. Without an image, it chooses v1beta3 if
+ * there are patches for v1beta3 but none for v1beta4.
  */
 function chooseVersion({ patches, nodes, first }: KubeadmInput, tell: Tell): KubeadmVersion {
   const minor = minorOf(first.image);

@@ -1,6 +1,6 @@
 /**
- * Finds the host files that a component's flags refer to. In kind, `extraMounts` mount a file into the control plane node, and
- * `extraVolumes` mount it from there into the component's pod. Pure.
+ * Finds the host files that a component's flags refer to. In kind, `extraMounts` mount a file into the
+ * control plane node, and `extraVolumes` mount it from there into the component's pod. Pure.
  */
 import { posix } from 'node:path';
 import {
@@ -41,13 +41,15 @@ const OWN_PKI: Readonly<Record<Part, RegExp | undefined>> = {
 };
 
 const FILE_FLAG = /(file|-path|(?<!^runtime)-config|^config)$/;
-/** Other flags that can name a file. In the remaining flags, a slash starts a URL path, an etcd key or a name. */
+/**
+ * Other flags that can name a file. In the remaining flags, a slash starts a URL path, an etcd key or a name.
+ */
 const PATH_FLAG = /(certificate|authority|key|dir|kubeconfig|outputs)$/;
 const SYSTEM_CERTIFICATES = '/etc/ssl/certs/ca-certificates.crt';
 
 /**
- * The folder inside the lab that holds the audit log by default. It is used unless the kind configuration file mounts a host path at the
- * log's location.
+ * The folder inside the lab that holds the audit log by default. It is used unless the kind configuration
+ * file mounts a host path at the log's location.
  */
 const AUDIT_FOLDER = { hostPath: 'data/audit', isInLab: true, readOnly: false } as const;
 const AUDIT_MOUNT: NodeMount = { ...AUDIT_FOLDER, containerPath: '/var/log/kubelab-audit' };
@@ -91,8 +93,8 @@ export function mountComponentFiles(
 }
 
 /**
- * Returns the mounts for the files that a component's flags refer to. Throws a usage error if such a file would be missing even in a real
- * kind cluster.
+ * Returns the mounts for the files that a component's flags refer to. Throws a usage error if such a file
+ * would be missing even in a real kind cluster.
  */
 function mountFiles(
   part: Part,
@@ -113,8 +115,8 @@ function mountFiles(
     const earlier = args[name];
     if (!isFile) args[name] = repeated(earlier, value);
     if (isFile && value === '') setting.reject("an empty path does not replace kubelab's default");
-    // Skip a flag that points to the system CA certificates, because they are already the default. Keep the flag if a mount replaces those
-    // certificates.
+    // Skip a flag that points to the system CA certificates, because they are already the default. Keep the
+    // flag if a mount replaces those certificates.
     if (!isFile || value === '' || (value === SYSTEM_CERTIFICATES && !mountAt(mounts, value))) continue;
     hasFiles = true;
     const paths = value.split(',').map((path) => posix.resolve('/', path));
@@ -134,7 +136,10 @@ function mountFiles(
   return { args, mounts: hasFiles ? mounts : undefined, nodeMounts };
 }
 
-/** Combines the node's `extraMounts` with the pod's volumes, and returns the resulting mounts from the host into the pod. */
+/**
+ * Combines the node's `extraMounts` with the pod's volumes, and returns the resulting mounts from the host
+ * into the pod.
+ */
 function throughVolumes(volumes: readonly NodeMount[], extraMounts: readonly NodeMount[]): NodeMount[] {
   const mounts = volumes.flatMap(({ hostPath: onNode, containerPath: inPod, readOnly }) => {
     const inner = extraMounts.filter(({ containerPath }) => isWithin(containerPath, onNode));
@@ -161,8 +166,9 @@ function requireOwnFile(part: Part, path: string, setting: Setting, volumes: rea
 }
 
 /**
- * Returns the mount that makes the audit log visible on the node. It normally covers the log's whole folder, so that rotated files are
- * visible too. If the folder has other uses, as /var/log does, the mount covers only the log file.
+ * Returns the mount that makes the audit log visible on the node. It normally covers the log's whole folder,
+ * so that rotated files are visible too. If the folder has other uses, as /var/log does, the mount covers
+ * only the log file.
  */
 function auditLogOnNode(path: string, extraMounts: readonly NodeMount[]): NodeMount {
   const folder = posix.dirname(path);

@@ -1,9 +1,11 @@
 /**
- * Attach-detach controller — asks the controllers of CSI drivers to attach volumes to the nodes whose pods need them, and to detach them
- * afterwards.
- * Reads: pods, nodes, claims, volumes, csidrivers, volumeattachments (cache). Writes: volumeattachments, nodes/status (what is attached).
+ * Attach-detach controller — asks the controllers of CSI drivers to attach volumes to the nodes whose pods
+ * need them, and to detach them afterwards.
+ * Reads: pods, nodes, claims, volumes, csidrivers, volumeattachments (cache).
+ * Writes: volumeattachments, nodes/status (what is attached).
  * Invariants
- *   ATTACH-1  a volume that only one node at a time may use is attached to the next node only after it was detached from the first
+ *   ATTACH-1  a volume that only one node at a time may use is attached to the next node only after it was
+ *             detached from the first
  */
 import {
   claimNamesOf,
@@ -70,7 +72,8 @@ export function attachDetachController({ client, informers, events, clock }: Con
     if (seen !== undefined) await updateVolumesAttached(seen);
     for (const { volume, node: other, pod } of plan.blocked) {
       const why = `Volume is already exclusively attached to one node (${other}) and can't be attached to another`;
-      events.event(pod, 'Warning', 'FailedAttachVolume', `Multi-Attach error for volume "${volume}" ${why}`); // ATTACH-1
+      // ATTACH-1
+      events.event(pod, 'Warning', 'FailedAttachVolume', `Multi-Attach error for volume "${volume}" ${why}`);
     }
     await allOrThrow([
       ...plan.create.map(({ name, volume, driver }) =>
@@ -93,7 +96,8 @@ export function attachDetachController({ client, informers, events, clock }: Con
     // The claim cache may lag behind the pod cache, so retry if a pod's volumes are not all known yet.
     if (onNode.some((pod) => volumesOf(pod).length < claimNamesOf(pod).length))
       return { requeueAfterMs: RETRY_MS };
-    // While a pod is terminating, check again later. If its node is unreachable, the volumes must be detached after a timeout.
+    // While a pod is terminating, check again later. If its node is unreachable, the volumes must be detached
+    // after a timeout.
     const isLeaving = onNode.some(({ metadata }) => metadata.deletionTimestamp !== undefined);
     return isLeaving ? { requeueAfterMs: SILENT_NODE_MS } : done;
   }

@@ -19,7 +19,10 @@ const OWN_DRIVERS = /(^|\.)storage\.kubelab\.dev$/;
 export const UNMOUNT_MS = 6 * 60_000;
 
 export interface WantedAttachment {
-  /** The attachment's name. It is derived from the volume, driver and node, so that an attachment cannot be created twice. */
+  /**
+   * The attachment's name. It is derived from the volume, driver and node, so that an attachment cannot be
+   * created twice.
+   */
   readonly name: string;
   readonly volume: string;
   readonly driver: string;
@@ -82,8 +85,8 @@ function isAttached(name: string, { driver }: Pick<AttachSources, 'driver'>): bo
 }
 
 /**
- * Whether the pod still uses its volumes. A terminating pod normally uses them until its kubelet has removed it. They are released earlier
- * if the node is out of service or has been unreachable for too long.
+ * Whether the pod still uses its volumes. A terminating pod normally uses them until its kubelet has removed
+ * it. They are released earlier if the node is out of service or has been unreachable for too long.
  */
 export function holdsVolumes(pod: CachedPod, node: Cached<Node> | undefined, nowMs: number): boolean {
   if (isPodTerminal(pod)) return false;
@@ -94,7 +97,9 @@ export function holdsVolumes(pod: CachedPod, node: Cached<Node> | undefined, now
   return isNodeReady(node) || nowMs - Date.parse(deletionTimestamp) < UNMOUNT_MS;
 }
 
-/** Computes `volumesAttached` of a node's status from its attachments. Undefined if the status is up to date. */
+/**
+ * Computes `volumesAttached` of a node's status from its attachments. Undefined if the status is up to date.
+ */
 export function attachedVolumes(
   node: Cached<Node>,
   attachments: readonly Cached<VolumeAttachment>[],

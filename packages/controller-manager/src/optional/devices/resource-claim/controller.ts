@@ -1,5 +1,6 @@
 /**
- * Resource claim controller — creates the claims for pods' claim templates, and releases devices that are no longer used.
+ * Resource claim controller — creates the claims for pods' claim templates, and releases devices that are no
+ * longer used.
  * Reads: pods, resourceclaims, resourceclaimtemplates (cache).
  * Writes: resourceclaims (and status), pods/status.
  * Invariants

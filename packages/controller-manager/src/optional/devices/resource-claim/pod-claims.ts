@@ -15,7 +15,10 @@ import { ifThere } from '../../../shared/writes.ts';
 import type { CachedClaim } from './unused-claims.ts';
 
 const CLAIM_NAME = 'resource.kubernetes.io/pod-claim-name';
-/** The maximum length of a `generateName` prefix, as in upstream. It leaves room for the suffix that the API server appends. */
+/**
+ * The maximum length of a `generateName` prefix, as in upstream. It leaves room for the suffix that the API
+ * server appends.
+ */
 const LONGEST_BASE = 57;
 /** The maximum number of pods that can share one claim. */
 const MOST_CONSUMERS = 256;
@@ -109,8 +112,8 @@ export function podClaims({ client, informers, events }: ControllerDeps) {
 }
 
 /**
- * Returns the `generateName` prefix for a pod's claim. If it is too long, the pod name and the claim name are shortened proportionally so
- * that both stay recognizable.
+ * Returns the `generateName` prefix for a pod's claim. If it is too long, the pod name and the claim name are
+ * shortened proportionally so that both stay recognizable.
  */
 export function baseName(podName: string, claimName: string): string {
   const whole = `${podName}-${claimName}-`;

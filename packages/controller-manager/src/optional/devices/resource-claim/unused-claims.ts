@@ -14,7 +14,9 @@ export function isPodDone(pod: CachedPod): boolean {
   return isPodTerminal(pod) || (isTerminating(pod) && !pod.spec.nodeName);
 }
 
-/** Removes terminated pods from a claim's reservations, and releases its devices when no reservation is left. */
+/**
+ * Removes terminated pods from a claim's reservations, and releases its devices when no reservation is left.
+ */
 export function unusedClaims({ client, informers }: ControllerDeps) {
   const pods = informers.of(Pod);
 
@@ -52,14 +54,15 @@ export function unusedClaims({ client, informers }: ControllerDeps) {
     if (resource !== Pod.resource) return true;
     const { namespace = '' } = claim.metadata;
     const seen = pods.get(`${namespace}/${name}`);
-    // Fall back to the API server, because the scheduler may have reserved the claim for a pod that is not in the cache yet.
+    // Fall back to the API server, because the scheduler may have reserved the claim for a pod that is not in
+    // the cache yet.
     const pod = seen?.metadata.uid === uid ? seen : await ifThere(() => client.get(Pod, { namespace, name }));
     return pod?.metadata.uid === uid && !isPodDone(pod);
   }
 
   /**
-   * Whether the claim was generated for a pod that has terminated. The garbage collector would not delete such a claim until the pod is
-   * deleted, which may be much later.
+   * Whether the claim was generated for a pod that has terminated. The garbage collector would not delete
+   * such a claim until the pod is deleted, which may be much later.
    */
   function isLeftBehind({ metadata }: CachedClaim): boolean {
     const owner = metadata.ownerReferences?.find((one) => one.controller === true && one.kind === Pod.kind);

@@ -14,7 +14,10 @@ import { deviceTaintEvictionController } from './controller.ts';
 const DRIVER = 'gpu.example.com';
 const broken = (timeAdded: string): DeviceTaint => ({ key: 'broken', effect: 'NoExecute', timeAdded });
 
-/** Starts the controller with two pods, named `user` and `other`. The tests then taint the device of the `user` pod. */
+/**
+ * Starts the controller with two pods, named `user` and `other`. The tests then taint the device of the
+ * `user` pod.
+ */
 async function start(tolerations: DeviceToleration[] = []) {
   const harness = await startHarness((deps) => [deviceTaintEvictionController(deps, { withRules: true })], {
     prepare(client) {

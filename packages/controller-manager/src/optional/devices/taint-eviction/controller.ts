@@ -1,5 +1,6 @@
 /**
- * Device taint eviction controller — deletes pods that do not tolerate, or no longer tolerate, a NoExecute taint of a device they use.
+ * Device taint eviction controller — deletes pods that do not tolerate, or no longer tolerate, a NoExecute
+ * taint of a device they use.
  * Reads: pods, resourceclaims, resourceslices, and devicetaintrules if their feature gate is on (cache).
  * Writes: pods/status (DisruptionTarget), pod deletions.
  * Invariants
@@ -98,7 +99,10 @@ export function deviceTaintEvictionController(
       .filter(({ status }) => status?.reservedFor?.some((consumer) => consumer.uid === uid) === true);
   }
 
-  /** Returns a device's taints. Uses the pool's newest generation, because a driver adds new slices before it deletes the old ones. */
+  /**
+   * Returns a device's taints. Uses the pool's newest generation, because a driver adds new slices before it
+   * deletes the old ones.
+   */
   function taintsOf(place: AllocatedDevice) {
     const ofPool = slices
       .list()

@@ -13,8 +13,8 @@ export type AllocatedDevice = Cached<DeviceRequestAllocationResult>;
 const EFFECT = 'NoExecute';
 
 /**
- * Returns the time (ms since the epoch) at which pods that use the claims must be evicted, or undefined if never. It is based on the
- * taint's `timeAdded`, so a controller restart does not change it.
+ * Returns the time (ms since the epoch) at which pods that use the claims must be evicted, or undefined if
+ * never. It is based on the taint's `timeAdded`, so a controller restart does not change it.
  */
 export function evictionMs(
   claims: readonly Cached<ResourceClaim>[],

@@ -12,7 +12,9 @@ const DISCOVERY: Readonly<Record<string, object>> = {
 };
 const VERBS: Readonly<Record<string, string>> = { GET: 'get', POST: 'create', PATCH: 'patch' };
 
-/** Creates a ConfigMap as a user who has these permissions. Returns the verbs of the writes, or the errors. */
+/**
+ * Creates a ConfigMap as a user who has these permissions. Returns the verbs of the writes, or the errors.
+ */
 async function createAs(allowed: readonly string[]): Promise<string[]> {
   const writes: string[] = [];
   const json = (code: number, value: object) => ({ code, text: JSON.stringify(value) });

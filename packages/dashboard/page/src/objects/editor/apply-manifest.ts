@@ -1,4 +1,7 @@
-/** Creates or updates the objects of a manifest with server-side apply, and predicts the result with a dry run. */
+/**
+ * Creates or updates the objects of a manifest with server-side apply, and predicts the result with a dry
+ * run.
+ */
 import type { DiscoveredResources } from '@kubelab/api/discovery';
 import { fieldOf } from '@kubelab/inspect/recording';
 import { type FieldChange, fieldChanges } from '../../../../src/core/field-changes.ts';

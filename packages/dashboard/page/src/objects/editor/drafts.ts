@@ -1,4 +1,6 @@
-/** Keeps unsaved text while the user looks at other views, and across a reload unless it contains a Secret. */
+/**
+ * Keeps unsaved text while the user looks at other views, and across a reload unless it contains a Secret.
+ */
 import { attempt } from '@kubelab/component-base/errors';
 import { session } from '../../api/session.ts';
 import { Store, useStore } from '../../api/store.ts';

@@ -81,8 +81,8 @@ async function mergeAndPut({ kind, path, base, text, isTrial }: ObjectEdit): Pro
 }
 
 /**
- * Returns the version that the text was derived from. A pasted copy can be older than the text that it replaced,
- * and what others have changed since then is not the user's edit.
+ * Returns the version that the text was derived from. A pasted copy can be older than the text that it
+ * replaced, and what others have changed since then is not the user's edit.
  */
 async function originOf({ kind, path, base, text }: ObjectEdit): Promise<string> {
   const version = metadataIn(text, 'resourceVersion');

@@ -34,7 +34,10 @@ export interface BackendSources extends GatewaySources {
 /** The TLS settings for connections to Services, from the BackendTLSPolicies that target them. */
 export class BackendTlsPolicies {
   readonly #sources: GatewaySources;
-  /** Keyed by `namespace/name`, followed by the port name if the policy has one. The oldest policy comes first, and is applied. */
+  /**
+   * Keyed by `namespace/name`, followed by the port name if the policy has one. The oldest policy comes
+   * first, and is applied.
+   */
   readonly #byService = new Map<string, JudgedPolicy[]>();
   readonly #used = new Map<JudgedPolicy, Map<string, Omit<PolicyAncestorStatus, 'controllerName'>>>();
 
@@ -50,7 +53,10 @@ export class BackendTlsPolicies {
     }
   }
 
-  /** Returns the TLS settings for a Service port, undefined if no policy targets the port, or `broken` if its policy is invalid. */
+  /**
+   * Returns the TLS settings for a Service port, undefined if no policy targets the port, or `broken` if its
+   * policy is invalid.
+   */
   of(
     service: string,
     portName: string,

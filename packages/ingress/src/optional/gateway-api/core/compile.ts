@@ -81,10 +81,12 @@ function allRoutes(sources: BackendSources): AnyRoute[] {
 }
 
 /**
- * Compiles Gateways and their routes to one table, together with their status conditions. This is a pure function.
+ * Compiles Gateways and their routes to one table, together with their status conditions. This is a pure
+ * function.
  * Invariants
  *   GATEWAY-1  the result does not depend on the order of the input
- *   GATEWAY-2  a request only uses routes of one listener per Gateway, the one with the most specific host name
+ *   GATEWAY-2  a request only uses routes of one listener per Gateway, the one with the most specific host
+ *              name
  */
 export function compileGateways(objects: GatewaySources): GatewayPlan {
   const policies = new BackendTlsPolicies(objects);
@@ -206,7 +208,8 @@ function attach(
   });
   if (places.length === 0)
     return refuse('NoMatchingListenerHostname', "No listener matches the route's host names");
-  // Keep an unsupported route attached to its listeners. Otherwise its requests could match another route and bypass this route's filters.
+  // Keep an unsupported route attached to its listeners. Otherwise its requests could match another route and
+  // bypass this route's filters.
   return unsupported === undefined
     ? { accepted: condition('Accepted', true, 'Accepted', 'The route is attached'), places }
     : { ...refuse('UnsupportedValue', `Not supported: ${unsupported}`), places };
@@ -229,8 +232,8 @@ function serve(
   const routes = new Map<string, Route[]>();
   for (const { hostnames, routes: own } of attachments)
     for (const host of hostnames) routes.set(host, [...(routes.get(host) ?? []), ...own]);
-  // The sort is stable, so if two matches have the same precedence, the older route comes first. Within one route, the earlier rule comes
-  // first.
+  // The sort is stable, so if two matches have the same precedence, the older route comes first. Within one
+  // route, the earlier rule comes first.
   for (const [host, list] of routes)
     routes.set(
       host,
@@ -271,8 +274,8 @@ function streamOf(
 const PATH_RANK = { exact: 2, regex: 1, prefix: 0 } as const;
 
 /**
- * Orders routes by Gateway API precedence: exact paths first, then longer paths, then routes that match a method, then those with more
- * header matches, then those with more query parameter matches.
+ * Orders routes by Gateway API precedence: exact paths first, then longer paths, then routes that match a
+ * method, then those with more header matches, then those with more query parameter matches.
  */
 function comparePrecedence(a: Route, b: Route): number {
   return (

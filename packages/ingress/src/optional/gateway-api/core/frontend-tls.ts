@@ -15,7 +15,10 @@ import {
 const INSECURE_MODE = 'AllowInsecureFallback';
 
 export interface ClientCheck {
-  /** A client's certificate must be issued by one of these CAs. If undefined, no client certificate is required. */
+  /**
+   * A client's certificate must be issued by one of these CAs. If undefined, no client certificate is
+   * required.
+   */
   readonly authorities?: string | undefined;
   /** If set, the listener must not serve traffic, and this is its `Accepted` condition. */
   readonly refusal?: Condition | undefined;
@@ -24,8 +27,8 @@ export interface ClientCheck {
 }
 
 /**
- * GATEWAY-3: a listener that requires client certificates rejects clients without one. If it cannot verify certificates, it rejects all
- * clients.
+ * GATEWAY-3: a listener that requires client certificates rejects clients without one. If it cannot verify
+ * certificates, it rejects all clients.
  */
 export function clientCheckOf(
   { metadata, spec }: DeepReadonly<Gateway>,

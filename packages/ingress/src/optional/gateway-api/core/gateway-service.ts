@@ -13,8 +13,9 @@ import { Gateway, GROUP } from './types.ts';
 const NAME_LENGTH_MAX = 63;
 
 /**
- * Returns the Service of each Gateway that needs an address, by the Gateway's `namespace/name`. `listeners` must be ordered by the age of
- * their Gateways. Target ports are derived from names, so that every node chooses the same ones, also after a restart.
+ * Returns the Service of each Gateway that needs an address, by the Gateway's `namespace/name`. `listeners`
+ * must be ordered by the age of their Gateways. Target ports are derived from names, so that every node
+ * chooses the same ones, also after a restart.
  */
 export function addressRequests(listeners: readonly JudgedListener[]): Map<string, AddressRequest> {
   const taken = new Set([

@@ -1,7 +1,10 @@
 import type { DeepReadonly } from '@kubelab/client';
 import type { GrpcMatch, GrpcRoute, HttpMatch, HttpRoute } from './types.ts';
 
-/** Converts a GRPCRoute to an HTTPRoute, because a gRPC call is an HTTP/2 request whose path consists of service and method. */
+/**
+ * Converts a GRPCRoute to an HTTPRoute, because a gRPC call is an HTTP/2 request whose path consists of
+ * service and method.
+ */
 export function asHttpRoute({ metadata, spec }: DeepReadonly<GrpcRoute>): DeepReadonly<HttpRoute> {
   return {
     metadata,

@@ -32,7 +32,8 @@ export interface JudgedListener {
   /** Whether the listener should check its clients, but is invalid. It then rejects all of them. */
   readonly isClosed: boolean;
   /**
-   * Whether the Gateway's Service has the listener's port. This does not depend on references, so that the address stays when one breaks.
+   * Whether the Gateway's Service has the listener's port. This does not depend on references, so that the
+   * address stays when one breaks.
    */
   readonly needsPort: boolean;
   readonly supportedKinds: readonly { readonly group: string; readonly kind: string }[];
@@ -107,7 +108,10 @@ export function judgeListeners(
   });
 }
 
-/** Whether the Gateway asks for a specific address. It then gets none. `localhost` is where the lab publishes the shared ports. */
+/**
+ * Whether the Gateway asks for a specific address. It then gets none. `localhost` is where the lab publishes
+ * the shared ports.
+ */
 export function choosesAddress({ spec }: DeepReadonly<Gateway>): boolean {
   return (spec.addresses ?? []).some(({ value = '' }) => value !== '' && value !== 'localhost');
 }
@@ -134,8 +138,9 @@ function judgeProtocol({ protocol, tls }: DeepReadonly<Listener>): Condition {
 }
 
 /**
- * Returns the listeners with their `Conflicted` conditions. A listener loses against those of owners with higher precedence, and then
- * competes with no others. If two of the remaining listeners of one owner conflict, both lose.
+ * Returns the listeners with their `Conflicted` conditions. A listener loses against those of owners with
+ * higher precedence, and then competes with no others. If two of the remaining listeners of one owner
+ * conflict, both lose.
  */
 function withConflicts(owners: readonly ListenerOwner[]) {
   const winners: DeepReadonly<Listener>[] = [];
@@ -160,7 +165,8 @@ function conflictOf(
   const others = competing.filter(
     ({ port, protocol }) => port === listener.port && (protocol === 'UDP') === isUdp,
   );
-  // Treat TLS like HTTPS, because both are routed by SNI host name, whether the Gateway or the backend terminates TLS.
+  // Treat TLS like HTTPS, because both are routed by SNI host name, whether the Gateway or the backend
+  // terminates TLS.
   const family = ({ protocol }: DeepReadonly<Listener>) => (protocol === 'TLS' ? 'HTTPS' : protocol);
   const conflict = (reason: string, what: string) =>
     condition('Conflicted', true, reason, `Another listener uses the port for ${what}`);
@@ -211,7 +217,10 @@ function judgeReferences(
   return { supportedKinds, certificate, resolved: resolvedCondition(failures) };
 }
 
-/** Returns the `Accepted` condition of a Gateway or a ListenerSet. `validMessage` is used if all its listeners are valid. */
+/**
+ * Returns the `Accepted` condition of a Gateway or a ListenerSet. `validMessage` is used if all its listeners
+ * are valid.
+ */
 export function acceptedCondition(listeners: readonly JudgedListener[], validMessage: string): Condition {
   const isServed = listeners.some((listener) => listener.isServed);
   return listeners.every((listener) => listener.isServed)

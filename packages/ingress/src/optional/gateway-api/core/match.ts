@@ -13,7 +13,10 @@ export interface Candidate {
   readonly isNamed: boolean;
 }
 
-/** Whether the listener admits or forwards whole connections, so that no other listener can answer in its place. */
+/**
+ * Whether the listener admits or forwards whole connections, so that no other listener can answer in its
+ * place.
+ */
 export function isExclusive(listener: ServedListener): boolean {
   return hasChecks(listener) || listener.stream !== undefined;
 }
@@ -23,8 +26,9 @@ function hasChecks({ clientAuthorities, isClosed }: ServedListener): boolean {
 }
 
 /**
- * Returns one listener of each Gateway for a host, given the listeners of one port in the plan's order. The most specific listener comes
- * first. Among equals, the order is: the most specific route, a listener that checks its clients, and the oldest Gateway.
+ * Returns one listener of each Gateway for a host, given the listeners of one port in the plan's order. The
+ * most specific listener comes first. Among equals, the order is: the most specific route, a listener that
+ * checks its clients, and the oldest Gateway.
  */
 export function candidatesFor(listeners: readonly ServedListener[], host: string): Candidate[] {
   const patterns = [...patternsFor(host)];
@@ -46,7 +50,10 @@ export function candidatesFor(listeners: readonly ServedListener[], host: string
   );
 }
 
-/** Returns the backends for a connection or a datagram. If several routes have the same host name, the oldest wins. */
+/**
+ * Returns the backends for a connection or a datagram. If several routes have the same host name, the oldest
+ * wins.
+ */
 export function streamBackends(candidate: Candidate | undefined): readonly WeightedBackend[] {
   const route = candidate?.listener.stream?.routes.find(({ hostname }) => hostname === candidate.routeHost);
   return route?.backends ?? [];
@@ -58,8 +65,10 @@ export function routesFor({ routes }: ServedListener, host: string): Route[] {
 }
 
 /**
- * Returns the route that matches a request, given the listeners of its port. If there is none, `otherwise` is asked.
- * GATEWAY-4: a request for a listener that checks its clients is never answered by a less specific listener, or by `otherwise`.
+ * Returns the route that matches a request, given the listeners of its port. If there is none, `otherwise` is
+ * asked.
+ * GATEWAY-4: a request for a listener that checks its clients is never answered by a less specific listener,
+ * or by `otherwise`.
  */
 export function chooseGatewayRoute(
   listeners: readonly ServedListener[],

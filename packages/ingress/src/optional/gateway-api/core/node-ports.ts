@@ -1,6 +1,7 @@
 /**
- * Decides what the nodes serve on which port. Each port of a Gateway is served twice: on a target port of the Gateway's Service, which
- * belongs to that Gateway alone, and on the listener's own port number, which all Gateways share. Pure.
+ * Decides what the nodes serve on which port. Each port of a Gateway is served twice: on a target port of the
+ * Gateway's Service, which belongs to that Gateway alone, and on the listener's own port number, which all
+ * Gateways share. Pure.
  */
 import { compareHosts } from '@kubelab/api/gateway-rules';
 import { type AddressRequest, INGRESS_ADDRESS } from '../../../core/address-service.ts';
@@ -54,7 +55,8 @@ function isShareable(listener: ServedListener): boolean {
 }
 
 /**
- * Returns the ports to open, by `portKey`. `listeners` must be ordered by age, because the oldest decides the protocol of a shared port.
+ * Returns the ports to open, by `portKey`. `listeners` must be ordered by age, because the oldest decides the
+ * protocol of a shared port.
  */
 export function nodePorts(
   listeners: readonly ServedListener[],
@@ -83,7 +85,10 @@ export function nodePorts(
   return ports;
 }
 
-/** Returns the traffic on shared ports that two Gateways could serve. The arguments are the input and the result of `nodePorts`. */
+/**
+ * Returns the traffic on shared ports that two Gateways could serve. The arguments are the input and the
+ * result of `nodePorts`.
+ */
 export function conflictsOn(
   listeners: readonly ServedListener[],
   ports: ReadonlyMap<string, ServedPort>,

@@ -40,7 +40,10 @@ export interface CompiledRoute {
   /** The backends for connections or datagrams. Empty for an HTTPRoute or a GRPCRoute. */
   readonly backends: readonly WeightedBackend[];
   readonly resolved: Condition;
-  /** Set if the route requires an unsupported feature. The route is then not accepted, and its requests get an error. */
+  /**
+   * Set if the route requires an unsupported feature. The route is then not accepted, and its requests get an
+   * error.
+   */
   readonly unsupported: string | undefined;
 }
 
@@ -93,8 +96,8 @@ export function compileRoute(
 }
 
 /**
- * Resolves the backends of a TLSRoute, TCPRoute or UDPRoute, which route connections instead of requests. Only the first rule is used,
- * because such rules have no match conditions to distinguish them.
+ * Resolves the backends of a TLSRoute, TCPRoute or UDPRoute, which route connections instead of requests.
+ * Only the first rule is used, because such rules have no match conditions to distinguish them.
  */
 export function compileStream(
   kind: RouteKind,
@@ -107,7 +110,10 @@ export function compileStream(
   return { routes: [], backends, resolved: resolvedCondition(failures), unsupported: undefined };
 }
 
-/** A placeholder for `upstream`. Gateway API routes do not use that field, because they choose among several backends by weight. */
+/**
+ * A placeholder for `upstream`. Gateway API routes do not use that field, because they choose among several
+ * backends by weight.
+ */
 const NOWHERE: Upstream = { id: '', targets: [] };
 
 function optionsOf({ timeouts }: DeepReadonly<HttpRule>, isGrpc: boolean): RouteOptions {
@@ -226,7 +232,10 @@ function headerChanges(filters: DeepReadonly<readonly HttpFilter[]>) {
   };
 }
 
-/** Resolves a backend reference. If the reference is invalid, returns undefined and adds the reason to `failures`. */
+/**
+ * Resolves a backend reference. If the reference is invalid, returns undefined and adds the reason to
+ * `failures`.
+ */
 function findUpstream(
   from: RouteKind,
   route: DeepReadonly<RouteObject>,
@@ -251,7 +260,8 @@ function findUpstream(
   const id = `${key}:${port}`;
   const { appProtocol } = found;
   const tls = sources.policies.of(key, found.name ?? '', route);
-  // Return no targets if the BackendTLSPolicy is invalid, because it is then unknown which certificates to trust.
+  // Return no targets if the BackendTLSPolicy is invalid, because it is then unknown which certificates to
+  // trust.
   if (tls === 'broken') return { id, targets: [] };
   const shared = { id, tls, ...(appProtocol === 'kubernetes.io/h2c' ? { speaksHttp2: true } : {}) };
   return { ...shared, targets: targetsOf(sources, key, found.port) };

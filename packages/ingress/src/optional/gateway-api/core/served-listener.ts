@@ -20,7 +20,9 @@ export interface ServedListener {
 
 export interface StreamListener {
   readonly protocol: 'tls' | 'tcp' | 'udp';
-  /** True if the Gateway terminates TLS. False if the connection is passed through to the backend unchanged. */
+  /**
+   * True if the Gateway terminates TLS. False if the connection is passed through to the backend unchanged.
+   */
   readonly isTerminated: boolean;
   /** Oldest route first. A route without a host name matches all connections. */
   readonly routes: readonly { readonly hostname: string; readonly backends: readonly WeightedBackend[] }[];

@@ -77,7 +77,10 @@ function isCondition(value: object): value is Condition {
   return 'type' in value && 'status' in value && 'reason' in value;
 }
 
-/** Returns the key that identifies a status list item: a condition's type, a listener's name, or a parent's reference. */
+/**
+ * Returns the key that identifies a status list item: a condition's type, a listener's name, or a parent's
+ * reference.
+ */
 function identityOf(item: unknown): string {
   const { type, name, parentRef } = (item ?? {}) as { type?: unknown; name?: unknown; parentRef?: unknown };
   return JSON.stringify([type, name, parentRef]);

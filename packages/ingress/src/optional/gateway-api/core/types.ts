@@ -1,6 +1,8 @@
 import { type DeepReadonly, type KubeObject, type LabelSelector, resourceType } from '@kubelab/api';
 
-/** Types for the Gateway API kinds, limited to the fields that this controller uses. The names match upstream. */
+/**
+ * Types for the Gateway API kinds, limited to the fields that this controller uses. The names match upstream.
+ */
 export const GROUP = 'gateway.networking.k8s.io';
 
 export interface Condition {
@@ -189,7 +191,10 @@ export interface GrpcMatch {
 type GrpcRule = Omit<HttpRule, 'matches' | 'timeouts'> & { readonly matches?: readonly GrpcMatch[] };
 export type GrpcRoute = RouteObject<{ rules?: GrpcRule[] }>;
 
-/** A TLSRoute, TCPRoute or UDPRoute, which routes connections or datagrams instead of requests. Only TLSRoutes have host names. */
+/**
+ * A TLSRoute, TCPRoute or UDPRoute, which routes connections or datagrams instead of requests. Only TLSRoutes
+ * have host names.
+ */
 export type StreamRoute = RouteObject<{ rules: Pick<HttpRule, 'name' | 'backendRefs'>[] }>;
 
 export type RouteKind = 'HTTPRoute' | 'GRPCRoute' | 'TLSRoute' | 'TCPRoute' | 'UDPRoute';

@@ -1,6 +1,6 @@
 /**
- * Recognizes binary data, such as compressed archives, that cannot be searched for secrets. Nothing is decompressed, so a small input
- * cannot expand into a huge one.
+ * Recognizes binary data, such as compressed archives, that cannot be searched for secrets. Nothing is
+ * decompressed, so a small input cannot expand into a huge one.
  */
 import type { Span } from './bytes.ts';
 
@@ -20,15 +20,15 @@ const ZLIB_HEADERS = ['x\x01', 'x\x5e', 'x\x9c', 'x\xda'];
 const ZLIB_BYTES_MIN = 9;
 
 /**
- * Matches everything except ASCII text. If group 1 is set, the match is a valid UTF-8 character that counts as text. Otherwise it is a
- * control character, U+FFFD or an invalid byte.
+ * Matches everything except ASCII text. If group 1 is set, the match is a valid UTF-8 character that counts
+ * as text. Otherwise it is a control character, U+FFFD or an invalid byte.
  */
 const NOT_ASCII_TEXT =
   // oxlint-disable-next-line no-control-regex
   /\xef\xbf\xbd|\xc2[\x80-\x9f]|([\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3})|[^\x07-\r\x1b -~]/g;
 /**
- * A line counts as binary if it has at least this many non-text bytes. A line with fewer is treated as text in an encoding other than
- * UTF-8.
+ * A line counts as binary if it has at least this many non-text bytes. A line with fewer is treated as text
+ * in an encoding other than UTF-8.
  */
 const BINARY_BYTES_MIN = 3;
 
@@ -48,8 +48,8 @@ export function isText(bytes: string): boolean {
 }
 
 /**
- * Whether the bytes are a DER sequence that starts with a nested sequence, as certificates and certificate requests do. A private key
- * starts with a number instead.
+ * Whether the bytes are a DER sequence that starts with a nested sequence, as certificates and certificate
+ * requests do. A private key starts with a number instead.
  */
 export function isCertificate(bytes: string): boolean {
   const [, high, low] = /^0(?:\x82([^])|\x81)([^])0/.exec(bytes) ?? [];
@@ -58,8 +58,8 @@ export function isCertificate(bytes: string): boolean {
 }
 
 /**
- * Returns one span for each line that contains binary data. The span covers the first to the last binary byte, and is widened on both sides
- * up to the nearest space.
+ * Returns one span for each line that contains binary data. The span covers the first to the last binary
+ * byte, and is widened on both sides up to the nearest space.
  */
 export function binarySpans(bytes: string): Span[] {
   if (isText(bytes)) return [];

@@ -1,4 +1,7 @@
-/** Redaction searches strings in which each character is one byte, because Secrets and decoded base64 may not be valid UTF-8. */
+/**
+ * Redaction searches strings in which each character is one byte, because Secrets and decoded base64 may not
+ * be valid UTF-8.
+ */
 
 /** A part of a text. The end is exclusive. */
 export type Span = readonly [start: number, end: number];
@@ -27,7 +30,10 @@ export function merged(spans: readonly Span[]): Span[] {
   return result;
 }
 
-/** V8 hashes strings longer than this by their length alone, so using them as Map keys would take quadratic time. */
+/**
+ * V8 hashes strings longer than this by their length alone, so using them as Map keys would take quadratic
+ * time.
+ */
 const HASHED_LENGTH_MAX = 16_000;
 const ENTRIES_MAX = 200_000;
 

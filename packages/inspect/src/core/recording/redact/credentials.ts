@@ -10,7 +10,9 @@ const WORDS =
   'pass(?:word|wd|phrase)|(?<!initial-cluster-)token|secret|(?<!use-service-account-)credentials?|' +
   'authorization|(?:api|access|account|private|secret)[._-]?key|' +
   'key-data|secret_key_base|requirepass|masterauth|[._-]pass|;pwd';
-/** These suffixes only match in uppercase, because names such as `cache_key` and `topologyKey` are harmless. */
+/**
+ * These suffixes only match in uppercase, because names such as `cache_key` and `topologyKey` are harmless.
+ */
 const VARIABLES = '_(?:KEY|PASS|PWD)';
 const SECRET_NAME = new RegExp(`(?:${WORDS})$`, 'i');
 const SECRET_VARIABLE = new RegExp(`${VARIABLES}$`);
@@ -23,8 +25,8 @@ function assignments(name: string, flags: string): RegExp[] {
   return [
     // Assignments such as `name=x`, `name = x` or `"name": x`.
     String.raw`(?:${name})(?:=|[ \t]{1,80}=[ \t]{0,80}|${AFTER_QUOTED_KEY})(?<value>${QUOTED}|[^\s&]+)`,
-    // A line in a YAML, INI or properties file. For a YAML block scalar (`|` or `>`), the value includes the following lines that are
-    // indented further.
+    // A line in a YAML, INI or properties file. For a YAML block scalar (`|` or `>`), the value includes the
+    // following lines that are indented further.
     String.raw`^([ \t]{0,80})(?:- )?[\w.-]{0,80}(?:${name})(?:[ \t]{0,80}:|[ \t]{1,80}=)(?!//)[ \t]*` +
       String.raw`(?<value>[|>].*(?:\r?\n\1[ \t].*){0,4096}|\S.*)`,
     // YAML in flow style, such as `{name: x}`.
@@ -37,14 +39,16 @@ function assignments(name: string, flags: string): RegExp[] {
 }
 
 /**
- * Patterns that match credentials. They must run in linear time. Each quantifier that can cause backtracking therefore needs either a
- * length limit, or a guarantee that no new match attempt starts inside the text that it has already scanned.
+ * Patterns that match credentials. They must run in linear time. Each quantifier that can cause backtracking
+ * therefore needs either a length limit, or a guarantee that no new match attempt starts inside the text that
+ * it has already scanned.
  */
 const PATTERNS = [
   /(?<value>-----BEGIN [A-Z ]{0,20}PRIVATE KEY[A-Z ]{0,10}-{0,5}(?:[^-]|-(?!----)){0,16384}(?:-----END [A-Z ]{0,40}-----)?)/dg,
   // A JSON Web Token, or a signature in that form.
   /(?<![\w-])(?<value>eyJ[\w-]{8,}\.[\w-]*\.[\w-]{8,})/dg,
-  // The password in a URL. The lookaheads exclude two similar forms: a port number, and an image tag followed by a digest.
+  // The password in a URL. The lookaheads exclude two similar forms: a port number, and an image tag followed
+  // by a digest.
   /:\/\/[^\s:/@]{0,256}:(?!\d+[/?])(?<value>[^\s"]{1,256})@(?!sha256:)/dg,
   // A token in the user name part of a URL, as in `https://TOKEN@host`.
   /\bhttps?:\/\/(?<value>[^\s:/@"]{1,256})@/dg,
@@ -87,8 +91,8 @@ export function credentialSpans(bytes: string): Span[] {
 }
 
 /**
- * Reports whether a string field is a credential. The decision is based on the field's key, on the `name` in a `name`/`value` pair, or on
- * the preceding arguments in a command line.
+ * Reports whether a string field is a credential. The decision is based on the field's key, on the `name` in
+ * a `name`/`value` pair, or on the preceding arguments in a command line.
  */
 export function isCredentialField(owner: object, key: string, value: string): boolean {
   const isSecret = (name: unknown) =>

@@ -4,16 +4,19 @@ import { fromBase64, type Span } from './bytes.ts';
 export interface Encoding {
   /** Matches a run of encoded data that is long enough to hold at least four bytes. */
   readonly pattern: RegExp;
-  /** Matches the next line of encoded data that is wrapped over several lines. Group 1 captures the data on that line. */
+  /**
+   * Matches the next line of encoded data that is wrapped over several lines. Group 1 captures the data on
+   * that line.
+   */
   readonly continuation?: RegExp;
   /**
-   * Decodes a run of encoded characters once for each possible start offset. The real start is unknown, because unrelated characters from
-   * the same alphabet may directly precede the data.
+   * Decodes a run of encoded characters once for each possible start offset. The real start is unknown,
+   * because unrelated characters from the same alphabet may directly precede the data.
    */
   readonly decode: (run: string) => readonly string[];
   /**
-   * Called for a run of encoded characters that does not decode to text. Returns true if the run is encoded binary data, and false if it is
-   * a name, a path or a digest.
+   * Called for a run of encoded characters that does not decode to text. Returns true if the run is encoded
+   * binary data, and false if it is a name, a path or a digest.
    */
   readonly isBlob: (run: string) => boolean;
 }
@@ -25,8 +28,8 @@ const DIGEST_CHARACTERS_MAX = 128;
 const fromNumbers = (numbers: readonly number[]) => [Buffer.from(numbers).toString('latin1')];
 
 /**
- * Matches a line of a hex dump: an offset followed by bytes. Group 1 captures the bytes in `xxd` format, and group 2 in `hexdump` or `od`
- * format. A column of text may follow.
+ * Matches a line of a hex dump: an offset followed by bytes. Group 1 captures the bytes in `xxd` format, and
+ * group 2 in `hexdump` or `od` format. A column of text may follow.
  */
 const DUMP_LINE = /\b0[\da-f]{5,7}(?::((?: [\da-f]{2,8}\b){1,64})|((?: {1,2}[\da-f]{2,4}\b){1,64}))/gi;
 
@@ -44,7 +47,8 @@ function fromDump(run: string): string[] {
 export const ENCODINGS: readonly Encoding[] = [
   {
     pattern: /[\w+/-]{6,}={0,2}/g,
-    // Matches the next line of wrapped base64 text. PEM boundaries, YAML keys and YAML list items do not match.
+    // Matches the next line of wrapped base64 text. PEM boundaries, YAML keys and YAML list items do not
+    // match.
     continuation: /(?<!=)\r?\n[ \t]*(?!-----|- )([\w+/-]+={0,2})(?![\w+/-]|:\s)/y,
     decode: (run) => [0, 1, 2, 3].map((skip) => fromBase64(run.slice(skip))),
     isBlob: looksRandom,
@@ -61,8 +65,8 @@ export const ENCODINGS: readonly Encoding[] = [
     decode: (run) => fromNumbers(run.split(/[ :,+]+/).map((digits) => Number.parseInt(digits, 16))),
     isBlob: () => false,
   },
-  // This pattern matches consecutive lines of a hex dump as a single match. The match includes each line's ASCII column, and any prefix
-  // that a logger has added.
+  // This pattern matches consecutive lines of a hex dump as a single match. The match includes each line's
+  // ASCII column, and any prefix that a logger has added.
   {
     pattern: new RegExp(
       String.raw`${DUMP_LINE.source}.*(?:\r?\n.{0,200}?${DUMP_LINE.source}.*){0,65536}`,
@@ -80,8 +84,8 @@ export const ENCODINGS: readonly Encoding[] = [
 ];
 
 /**
- * Reports whether a run looks like random base64, which is 40% uppercase and 40% lowercase letters and rarely forms words. Names and paths
- * mostly consist of words, or use a single case.
+ * Reports whether a run looks like random base64, which is 40% uppercase and 40% lowercase letters and rarely
+ * forms words. Names and paths mostly consist of words, or use a single case.
  */
 function looksRandom(run: string): boolean {
   if (run.length < BLOB_CHARACTERS_MIN) return false;
@@ -100,10 +104,16 @@ function shareOf(text: string, pattern: RegExp): number {
   return 1 - text.replace(pattern, '').length / text.length;
 }
 
-/** The minimum length of a line that may continue on the next one. Tools wrap base64 and hex at 60 to 76 columns. */
+/**
+ * The minimum length of a line that may continue on the next one. Tools wrap base64 and hex at 60 to 76
+ * columns.
+ */
 const WRAPPED_CHARACTERS_MIN = 40;
 
-/** Yields each run of encoded data in a text. Data that is wrapped over several lines is treated as a single run. */
+/**
+ * Yields each run of encoded data in a text. Data that is wrapped over several lines is treated as a single
+ * run.
+ */
 export function* runsIn(
   bytes: string,
   { pattern, continuation }: Encoding,

@@ -22,7 +22,10 @@ const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>',
 const byteOf = (digits: string, base: number) => String.fromCharCode(Number.parseInt(digits, base));
 const characterOf = (code: number) => (code > 0x10ffff ? '' : bytesOf(String.fromCodePoint(code)));
 
-/** Each escape format is decoded separately, because a value may itself contain something that looks like an escape of another format. */
+/**
+ * Each escape format is decoded separately, because a value may itself contain something that looks like an
+ * escape of another format.
+ */
 export const ESCAPINGS: readonly Escaping[] = [
   // Backslash escapes, as used in JSON and in Go, C, Python and shell strings.
   {
@@ -53,7 +56,8 @@ export const ESCAPINGS: readonly Escaping[] = [
   { pattern: /'\\''|'"'"'|''/g, decode: () => "'" },
   // ASCII text encoded as UTF-16.
   { pattern: /\0/g, decode: () => '' },
-  // Terminal escape sequences, such as colours and links. grep and syntax highlighters can insert them in the middle of a word.
+  // Terminal escape sequences, such as colours and links. grep and syntax highlighters can insert them in the
+  // middle of a word.
   {
     // oxlint-disable-next-line no-control-regex
     pattern: /(?:\x1b\[|\xc2\x9b)[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b]*(?:\x07|\x1b\\)|\x1b[ -/]+[0-~]/g,
@@ -62,8 +66,8 @@ export const ESCAPINGS: readonly Escaping[] = [
 ];
 
 /**
- * Undoes YAML's line folding. YAML can wrap a long value at a space, or at any position if it ends the line with a backslash. Unlike the
- * escapes above, this pattern spans lines.
+ * Undoes YAML's line folding. YAML can wrap a long value at a space, or at any position if it ends the line
+ * with a backslash. Unlike the escapes above, this pattern spans lines.
  */
 export const FOLDING: Escaping = {
   pattern: /\\\r?\n[ \t]*(?:\\(?= ))?|\r?\n[ \t]+/g,
@@ -80,8 +84,8 @@ export function unescaped(bytes: string, { pattern, requires = '', decode }: Esc
 }
 
 /**
- * Maps spans in the unescaped text back to spans in the original `bytes`. The spans must be sorted and disjoint. A resulting span never
- * splits an escape sequence.
+ * Maps spans in the unescaped text back to spans in the original `bytes`. The spans must be sorted and
+ * disjoint. A resulting span never splits an escape sequence.
  */
 export function beforeUnescaping(spans: readonly Span[], bytes: string, escaping: Escaping): Span[] {
   const escapes = bytes.matchAll(escaping.pattern);

@@ -1,16 +1,24 @@
 /**
- * Finds the values of Secrets in a text. The running time depends on the length of the text, not on the number of values.
+ * Finds the values of Secrets in a text. The running time depends on the length of the text, not on the
+ * number of values.
  *
- * The values are split into pieces, which are stored in a set. At each position in the text, two hash tables indicate which lengths a piece
- * that starts there could have. Only substrings of those lengths are looked up in the set.
+ * The values are split into pieces, which are stored in a set. At each position in the text, two hash tables
+ * indicate which lengths a piece that starts there could have. Only substrings of those lengths are looked up
+ * in the set.
  */
 import type { Span } from './bytes.ts';
 
 /** Shorter values are not searched for, because they would match all over the recording by chance. */
 export const VALUE_BYTES_MIN = 4;
-/** A value longer than this is stored in pieces of this size, so that most of a truncated or line-wrapped copy is still found. */
+/**
+ * A value longer than this is stored in pieces of this size, so that most of a truncated or line-wrapped copy
+ * is still found.
+ */
 const PIECE_BYTES = 32;
-/** Short words and numbers often occur by chance inside longer ones. In plain text, such a value therefore only matches as a whole word. */
+/**
+ * Short words and numbers often occur by chance inside longer ones. In plain text, such a value therefore
+ * only matches as a whole word.
+ */
 const SHORT_WORD = /^(?:[A-Za-z]{1,7}|\d{1,7})$/;
 const ALPHANUMERIC = /[A-Za-z\d]/;
 const TABLE_BITS = 21;
@@ -18,13 +26,13 @@ const TABLE_BITS = 21;
 export class KnownValues {
   readonly #pieces = new Set<string>();
   /**
-   * A table that is indexed by a hash of four bytes. Each entry is a bit mask of the lengths of the stored pieces that start with those
-   * bytes.
+   * A table that is indexed by a hash of four bytes. Each entry is a bit mask of the lengths of the stored
+   * pieces that start with those bytes.
    */
   readonly #lengths = new Int32Array(2 ** TABLE_BITS);
   /**
-   * A filter that rules out most candidate matches without a set lookup. It is indexed by a hash of the first and last four bytes of each
-   * stored piece of a Secret value.
+   * A filter that rules out most candidate matches without a set lookup. It is indexed by a hash of the first
+   * and last four bytes of each stored piece of a Secret value.
    */
   readonly #ends = new Uint8Array(2 ** TABLE_BITS);
 
@@ -49,8 +57,8 @@ export class KnownValues {
   }
 
   /**
-   * Returns the spans of known values in the text. If `isEncoded` is true, the text was decoded from base64 or a similar encoding, and
-   * short values also match inside words.
+   * Returns the spans of known values in the text. If `isEncoded` is true, the text was decoded from base64
+   * or a similar encoding, and short values also match inside words.
    */
   find(bytes: string, isEncoded: boolean): Span[] {
     const spans: [number, number][] = [];
@@ -78,7 +86,9 @@ export class KnownValues {
   }
 }
 
-/** Replaces each `+` with a space so that the two compare as equal, because URL queries encode a space as `+`. */
+/**
+ * Replaces each `+` with a space so that the two compare as equal, because URL queries encode a space as `+`.
+ */
 function withSpaces(bytes: string): string {
   return bytes.replaceAll('+', ' ');
 }

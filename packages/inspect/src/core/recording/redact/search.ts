@@ -1,4 +1,7 @@
-/** Finds the parts of a text that must be redacted. It decodes the text with every known encoding and searches each result. */
+/**
+ * Finds the parts of a text that must be redacted. It decodes the text with every known encoding and searches
+ * each result.
+ */
 import { binarySpans, hasSignature, isCertificate, isText, isZlib } from './binary.ts';
 import { merged, type Span, TextCache } from './bytes.ts';
 import { credentialSpans, isSecretManifest } from './credentials.ts';
@@ -7,8 +10,8 @@ import { beforeUnescaping, ESCAPINGS, FOLDING, MAYBE_ESCAPED, unescaped } from '
 import type { KnownValues } from './known-values.ts';
 
 /**
- * Limits the work spent on decoding one line or one stretch of encoded data. The input is redacted if the total size of its decoded forms
- * exceeds this multiple of its own size.
+ * Limits the work spent on decoding one line or one stretch of encoded data. The input is redacted if the
+ * total size of its decoded forms exceeds this multiple of its own size.
  */
 const EFFORT_MAX = 100;
 
@@ -19,7 +22,10 @@ interface Context {
   readonly isText: boolean;
   /** Whether to search for credential patterns. False for JSON whose fields were already checked by name. */
   readonly findsCredentials: boolean;
-  /** Limits how many more bytes may be decoded. All nested decodings of the same line or encoded string share this limit. */
+  /**
+   * Limits how many more bytes may be decoded. All nested decodings of the same line or encoded string share
+   * this limit.
+   */
   readonly budget?: Budget;
 }
 
@@ -57,8 +63,8 @@ export class Search {
   }
 
   /**
-   * Decodes each kind of escaping, in every possible order, and searches each result. Most orders produce the same text, so `seen` holds
-   * the texts that were already searched.
+   * Decodes each kind of escaping, in every possible order, and searches each result. Most orders produce the
+   * same text, so `seen` holds the texts that were already searched.
    */
   #unescaping(bytes: string, context: Context & { readonly budget: Budget }, seen: Set<string>): Span[] {
     return ESCAPINGS.flatMap((escaping) => {
@@ -86,8 +92,8 @@ export class Search {
         if (isUnsafe === undefined) {
           const budget = context.budget ?? budgetFor(run);
           isUnsafe = this.#isUnsafe(run, encoding, budget);
-          // Cache the result only if the decoding budget did not run out. Otherwise, a later check with a fresh budget may find that the
-          // same data is harmless.
+          // Cache the result only if the decoding budget did not run out. Otherwise, a later check with a
+          // fresh budget may find that the same data is harmless.
           if (budget.bytesLeft >= 0) verdicts.set(run, isUnsafe);
         }
         if (isUnsafe) spans.push(span);

@@ -5,7 +5,10 @@ import { Cleaner, LEFT_OUT } from '../clean.ts';
 
 type Value = string | Buffer;
 
-/** An ordinary word counts as a credential only in certain positions within a value. A random-looking word counts in any position. */
+/**
+ * An ordinary word counts as a credential only in certain positions within a value. A random-looking word
+ * counts in any position.
+ */
 const WORD = 'hunterseven';
 const GENERATED = 'Xk29vLq8Zr4m';
 const base64 = (value: Value) => Buffer.from(value).toString('base64');

@@ -1,4 +1,7 @@
-/** Splits a Secret's value into the parts that may appear on their own, such as the password in a connection URL. */
+/**
+ * Splits a Secret's value into the parts that may appear on their own, such as the password in a connection
+ * URL.
+ */
 import { isText } from './binary.ts';
 import { bytesOf, fromBase64, textOf } from './bytes.ts';
 import { credentialSpans } from './credentials.ts';
@@ -10,16 +13,16 @@ const BASE64 = /^[\w+/-]{8,}={0,2}$/;
 const BASE64_DEPTH_MAX = 3;
 
 /**
- * Matches a token of 10 or more characters. Tokens are delimited by whitespace and by the punctuation used in URLs, JSON, YAML and similar
- * formats.
+ * Matches a token of 10 or more characters. Tokens are delimited by whitespace and by the punctuation used in
+ * URLs, JSON, YAML and similar formats.
  */
 const LONG_WORD = /[^\t-\r "'=:;,@/&?<>{}[\]()\\._|-]{10,}/g;
 /** Random-looking words are searched for in fragments of this size, so that a truncated copy is found too. */
 const FRAGMENT = /.{10,12}/g;
 const FRAGMENT_BYTES = 12;
 /**
- * Values larger than this are not split into fragments. Such values are archives, such as Helm releases, and their fragments would only
- * waste memory.
+ * Values larger than this are not split into fragments. Such values are archives, such as Helm releases, and
+ * their fragments would only waste memory.
  */
 const FRAGMENTED_BYTES_MAX = 20_000;
 
@@ -52,8 +55,8 @@ function* partsOfText(text: string, depth: number): Generator<string> {
 }
 
 /**
- * Returns the ways in which a program might decode these bytes and print them, each as UTF-8 text. The bytes may start with a byte order
- * mark, or be in an encoding other than UTF-8.
+ * Returns the ways in which a program might decode these bytes and print them, each as UTF-8 text. The bytes
+ * may start with a byte order mark, or be in an encoding other than UTF-8.
  */
 function readingsOf(bytes: string): string[] {
   const units = Buffer.from(bytes.slice(0, bytes.length - (bytes.length % 2)), 'latin1');
@@ -62,7 +65,8 @@ function readingsOf(bytes: string): string[] {
   else if (bytes.startsWith('\xfe\xff') || /^\0[ -~]\0[ -~]/.test(bytes))
     texts = [units.swap16().toString('utf16le')];
   else if (isText(bytes)) texts = [textOf(bytes)];
-  // The bytes are not valid UTF-8. If they look like Latin-1 text, try two decodings: Latin-1, and UTF-8 with the invalid bytes replaced.
+  // The bytes are not valid UTF-8. If they look like Latin-1 text, try two decodings: Latin-1, and UTF-8 with
+  // the invalid bytes replaced.
   else texts = /^[\t-\r -~\xa0-\xff]*\0?$/.test(bytes) ? [bytes, textOf(bytes)] : [];
   return texts.map((text) => bytesOf(text.replace(/^\ufeff|\0$/g, '')));
 }
@@ -78,7 +82,8 @@ function linesOf(text: string): string[] {
 function credentialsIn(text: string): string[] {
   const written = credentialSpans(text).flatMap(([start, end]) => {
     const credential = text.slice(start, end);
-    // The match may run past the credential into a comment or the rest of a connection string, so also use its first part alone.
+    // The match may run past the credential into a comment or the rest of a connection string, so also use
+    // its first part alone.
     const [first = ''] = credential.split(/[;,@]|[ \t]#/, 1);
     return [credential, trimmed(first).replace(/^["']|["']$/g, '')];
   });
@@ -87,8 +92,8 @@ function credentialsIn(text: string): string[] {
 }
 
 /**
- * Splits the random-looking tokens in a text into fragments. Skips PEM blocks, because fragments of a private key also occur in unrelated
- * certificates.
+ * Splits the random-looking tokens in a text into fragments. Skips PEM blocks, because fragments of a private
+ * key also occur in unrelated certificates.
  */
 function fragmentsOf(text: string): string[] {
   if (text.length > FRAGMENTED_BYTES_MAX) return [];
@@ -103,7 +108,9 @@ function looksGenerated(word: string): boolean {
   return /[A-Z]/.test(word) && /[a-z]/.test(word) && shareOfWords(word) < 1 / 2;
 }
 
-/** Trims ASCII whitespace. `String.trim` is not used, because it would also treat the byte 0xA0 as a space. */
+/**
+ * Trims ASCII whitespace. `String.trim` is not used, because it would also treat the byte 0xA0 as a space.
+ */
 function trimmed(bytes: string): string {
   return /[^\t-\r ](?:[^]*[^\t-\r ])?/.exec(bytes)?.[0] ?? '';
 }

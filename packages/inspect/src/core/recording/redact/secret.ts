@@ -1,4 +1,7 @@
-/** Defines which parts of a Secret are kept in a recording, and which of its values must also be redacted wherever else they appear. */
+/**
+ * Defines which parts of a Secret are kept in a recording, and which of its values must also be redacted
+ * wherever else they appear.
+ */
 import { fieldOf, type Fields, isFields } from '../delta.ts';
 
 export const LEFT_OUT = '(left out)';
@@ -17,7 +20,10 @@ const METADATA = new Set([
   'ownerReferences',
 ]);
 const MANAGED_FIELDS = new Set(['manager', 'operation', 'apiVersion', 'time', 'subresource']);
-/** The labels and annotations whose values are kept. Others are dropped, because operators may store a copy of the whole Secret in them. */
+/**
+ * The labels and annotations whose values are kept. Others are dropped, because operators may store a copy of
+ * the whole Secret in them.
+ */
 const HARMLESS = new Set([
   ...['name', 'instance', 'component', 'part-of', 'managed-by', 'version'].map(
     (key) => `app.kubernetes.io/${key}`,
@@ -29,8 +35,8 @@ const HARMLESS = new Set([
 ]);
 
 /**
- * Reports whether a value is a Secret. Checking `kind` is not enough, because custom resources and object references can also have
- * `kind: Secret`.
+ * Reports whether a value is a Secret. Checking `kind` is not enough, because custom resources and object
+ * references can also have `kind: Secret`.
  */
 export function isSecret(value: object): boolean {
   const isCustom = String(fieldOf(value, 'apiVersion')).includes('/');
@@ -38,7 +44,10 @@ export function isSecret(value: object): boolean {
   return fieldOf(value, 'kind') === 'Secret' && fields.some((key) => isFields(fieldOf(value, key)));
 }
 
-/** Returns the parts of a Secret that are safe to record. This is an allowlist, so all other fields are dropped. */
+/**
+ * Returns the parts of a Secret that are safe to record. This is an allowlist, so all other fields are
+ * dropped.
+ */
 export function harmlessPartOf(secret: object): Fields {
   return mapFields(secret, (key, value) => {
     if (key === 'data' || key === 'stringData') return keysOnly(value);

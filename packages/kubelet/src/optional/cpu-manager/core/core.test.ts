@@ -13,8 +13,8 @@ import { distributeCpus } from './distribute-cpus.ts';
 import { takeCpus } from './take-cpus.ts';
 
 /**
- * Builds a CPU topology with two threads per core. CPU IDs go to the first thread of every core, and then to the second threads. Cores
- * alternate between the sockets, and each socket has one NUMA node.
+ * Builds a CPU topology with two threads per core. CPU IDs go to the first thread of every core, and then to
+ * the second threads. Cores alternate between the sockets, and each socket has one NUMA node.
  */
 function machine(cores: number, sockets: number): CpuTopology {
   return Array.from({ length: 2 * cores }, (_, id) => {

@@ -25,7 +25,10 @@ export interface CpuRequest {
   readonly podUid: string;
   readonly container: string;
   readonly count: number;
-  /** The names of the pod's containers that exit before this container starts. This container can reuse their CPUs. */
+  /**
+   * The names of the pod's containers that exit before this container starts. This container can reuse their
+   * CPUs.
+   */
   readonly runsOnce: ReadonlySet<string>;
 }
 
@@ -84,7 +87,10 @@ export class CpuAssignments {
     return cpuHints(this.#topology, { free: this.#free, reusable, count });
   }
 
-  /** Assigns exclusive CPUs to a container, preferring the NUMA nodes in `nodes`. Throws if there are not enough CPUs. */
+  /**
+   * Assigns exclusive CPUs to a container, preferring the NUMA nodes in `nodes`. Throws if there are not
+   * enough CPUs.
+   */
   assign({ podUid, container, count, runsOnce }: CpuRequest, nodes: NodeMask = 0): void {
     if (count === 0) return;
     if (this.#options.fullCoresOnly) this.#checkCores(count);
@@ -180,8 +186,8 @@ export class CpuAssignments {
 }
 
 /**
- * Returns the sets of NUMA nodes that could provide `count` CPUs. `reusable` are the CPUs that must be reused from the pod's init
- * containers.
+ * Returns the sets of NUMA nodes that could provide `count` CPUs. `reusable` are the CPUs that must be reused
+ * from the pod's init containers.
  */
 export function cpuHints(
   topology: CpuTopology,

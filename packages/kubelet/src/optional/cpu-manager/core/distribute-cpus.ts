@@ -1,6 +1,6 @@
 /**
- * Spreads a CPU allocation evenly over several NUMA nodes if no single node has enough CPUs. Implements upstream's
- * `distribute-cpus-across-numa` option.
+ * Spreads a CPU allocation evenly over several NUMA nodes if no single node has enough CPUs. Implements
+ * upstream's `distribute-cpus-across-numa` option.
  */
 import { type CpuSet, sorted } from '../../../core/cpu-set.ts';
 import type { CpuTopology } from '../../topology-manager/core/cpu-topology.ts';
@@ -35,8 +35,9 @@ export function distributeCpus(
 }
 
 /**
- * Returns how many CPU groups to take from each NUMA node, or undefined if there is no solution. Uses as few nodes as possible and spreads
- * the groups evenly. Ties go to the choice that leaves the free CPUs most balanced.
+ * Returns how many CPU groups to take from each NUMA node, or undefined if there is no solution. Uses as few
+ * nodes as possible and spreads the groups evenly. Ties go to the choice that leaves the free CPUs most
+ * balanced.
  */
 function evenShares(
   groupsFree: ReadonlyMap<number, number>,

@@ -1,11 +1,15 @@
 /**
- * Chooses CPUs that are close together. It takes whole sockets and NUMA nodes if the request is large enough, then whole cores, then single
- * threads. The socket or core with the fewest free CPUs is filled first, to keep the others free. Upstream: `cpumanager/cpu_assignment.go`.
+ * Chooses CPUs that are close together. It takes whole sockets and NUMA nodes if the request is large enough,
+ * then whole cores, then single threads. The socket or core with the fewest free CPUs is filled first, to
+ * keep the others free. Upstream: `cpumanager/cpu_assignment.go`.
  */
 import type { CpuSet } from '../../../core/cpu-set.ts';
 import { countOf, type Cpu, type CpuTopology, type Level } from '../../topology-manager/core/cpu-topology.ts';
 
-/** `packed` uses all threads of a core before moving to the next core. `spread` takes one thread from each core first. */
+/**
+ * `packed` uses all threads of a core before moving to the next core. `spread` takes one thread from each
+ * core first.
+ */
 export type CpuOrder = 'packed' | 'spread';
 
 /** Takes `count` of the free CPUs. Throws if too few are free. */
@@ -40,7 +44,8 @@ export function takeCpus(
 }
 
 /**
- * Returns the topology levels from largest to smallest. The order varies, because a socket may contain several NUMA nodes, or vice versa.
+ * Returns the topology levels from largest to smallest. The order varies, because a socket may contain
+ * several NUMA nodes, or vice versa.
  */
 function levelsOf(topology: CpuTopology): readonly Level[] {
   return countOf(topology, 'socket') >= countOf(topology, 'numaNode')
@@ -48,7 +53,10 @@ function levelsOf(topology: CpuTopology): readonly Level[] {
     : ['socket', 'numaNode', 'core'];
 }
 
-/** Groups the CPUs by each topology level in turn, and returns the innermost groups. At each level, groups with fewer CPUs come first. */
+/**
+ * Groups the CPUs by each topology level in turn, and returns the innermost groups. At each level, groups
+ * with fewer CPUs come first.
+ */
 function groupByTopology(cpus: readonly Cpu[], [level, ...below]: readonly Level[]): Cpu[][] {
   if (level === undefined) return [cpus.toSorted((a, b) => a.id - b.id)];
   const places = [...Map.groupBy(cpus, (cpu) => cpu[level])];

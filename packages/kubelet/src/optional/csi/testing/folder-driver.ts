@@ -19,7 +19,10 @@ export interface FolderDriverOptions {
   /** The folder that contains a folder for each volume. */
   readonly dataDir: string;
   readonly nodeId: string;
-  /** If true, volumes are mounted, as real drivers do. If false, they are only linked, which needs no privileges. */
+  /**
+   * If true, volumes are mounted, as real drivers do. If false, they are only linked, which needs no
+   * privileges.
+   */
   readonly mounts: boolean;
 }
 
@@ -32,7 +35,10 @@ interface NodeRequest {
   readonly targetPath: string;
 }
 
-/** A running test CSI driver. It records the calls that it receives, in order, and the kubelet's responses to its registration. */
+/**
+ * A running test CSI driver. It records the calls that it receives, in order, and the kubelet's responses to
+ * its registration.
+ */
 export interface FolderDriver {
   readonly calls: readonly {
     readonly rpc: string;

@@ -6,7 +6,10 @@ export interface DeviceDemand {
   readonly container: string;
   readonly resource: string;
   readonly count: number;
-  /** True for a regular init container. It exits before the next containers start, so they can reuse its devices. */
+  /**
+   * True for a regular init container. It exits before the next containers start, so they can reuse its
+   * devices.
+   */
   readonly isReusable: boolean;
 }
 

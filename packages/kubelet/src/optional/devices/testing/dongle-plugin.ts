@@ -13,7 +13,10 @@ export interface DonglePluginOptions {
   readonly resource: string;
   /** Ids of healthy devices. */
   readonly devices: readonly string[];
-  /** Returns the container options for the allocated devices. The default puts the device IDs in the `DONGLES` environment variable. */
+  /**
+   * Returns the container options for the allocated devices. The default puts the device IDs in the `DONGLES`
+   * environment variable.
+   */
   readonly grant?: (devicesIds: readonly string[]) => Partial<DeviceGrant>;
   /** Returns the plugin's preferred devices. If absent, the kubelet chooses. */
   readonly prefer?: (available: readonly string[], count: number) => readonly string[];

@@ -41,8 +41,8 @@ export interface MemoryManagerState {
 /**
  * Tracks which NUMA nodes provide the memory of Guaranteed pods' containers.
  * Invariants
- *   MEM-1  a NUMA node belongs to one group of nodes at a time, so that a container's memory cannot be used up by containers of
- *          another group
+ *   MEM-1  a NUMA node belongs to one group of nodes at a time, so that a container's memory cannot be used
+ *          up by containers of another group
  */
 export class MemoryAssignments {
   readonly #nodes: readonly NumaMemory[];
@@ -72,7 +72,10 @@ export class MemoryAssignments {
     });
   }
 
-  /** Assigns memory to a container, preferring the NUMA nodes in `wanted`. Throws if no group of NUMA nodes has enough memory. */
+  /**
+   * Assigns memory to a container, preferring the NUMA nodes in `wanted`. Throws if no group of NUMA nodes
+   * has enough memory.
+   */
   assign(request: MemoryRequest, wanted?: NodeMask): void {
     const { podUid, container, amounts } = request;
     const types = Object.entries(amounts).filter(([, bytes]) => bytes > 0);

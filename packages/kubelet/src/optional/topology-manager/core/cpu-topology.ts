@@ -21,7 +21,8 @@ export function threadsPerCore(topology: CpuTopology): number {
 }
 
 /**
- * Returns a topology with one socket, one NUMA node and one thread per core. Used for nodes that declare more CPUs than the machine has.
+ * Returns a topology with one socket, one NUMA node and one thread per core. Used for nodes that declare more
+ * CPUs than the machine has.
  */
 export function flatTopology(count: number): CpuTopology {
   return Array.from({ length: count }, (_, id) => ({ id, core: id, socket: 0, numaNode: 0 }));

@@ -1,4 +1,7 @@
-/** Topology hints: the NUMA nodes that could provide a resource, and whether they are preferred. Upstream: `topologymanager`. */
+/**
+ * Topology hints: the NUMA nodes that could provide a resource, and whether they are preferred. Upstream:
+ * `topologymanager`.
+ */
 
 /** A bitmask of NUMA nodes. For example, `0b101` is nodes 0 and 2. */
 export type NodeMask = number;

@@ -1,12 +1,15 @@
-/** Finds the NUMA nodes that can provide all of a container's resources, and decides whether the topology policy accepts them. */
+/**
+ * Finds the NUMA nodes that can provide all of a container's resources, and decides whether the topology
+ * policy accepts them.
+ */
 import { nodeCount, type NodeMask, type TopologyHint } from './hints.ts';
 
 export const TOPOLOGY_POLICIES = ['none', 'best-effort', 'restricted', 'single-numa-node'] as const;
 export type TopologyPolicy = (typeof TOPOLOGY_POLICIES)[number];
 
 /**
- * Merges the hints for all resources into one. `hints` lists the candidate NUMA nodes for each resource. Returns undefined if the policy
- * rejects the container.
+ * Merges the hints for all resources into one. `hints` lists the candidate NUMA nodes for each resource.
+ * Returns undefined if the policy rejects the container.
  */
 export function mergeHints(
   policy: TopologyPolicy,
@@ -62,7 +65,10 @@ function merge(allNodes: NodeMask, choice: readonly TopologyHint[]): MergedHint 
   };
 }
 
-/** Reports whether `hint` is better than `than`. `wanted` is the number of NUMA nodes that the most demanding resource needs. */
+/**
+ * Reports whether `hint` is better than `than`. `wanted` is the number of NUMA nodes that the most demanding
+ * resource needs.
+ */
 function isBetter(hint: MergedHint, than: MergedHint, wanted: number): boolean {
   if (hint.isPreferred !== than.isPreferred) return hint.isPreferred;
   const [count, otherCount] = [nodeCount(hint.nodes), nodeCount(than.nodes)];

@@ -102,7 +102,9 @@ const START_PODMAN = 'run "systemctl --user enable --now podman.socket"';
 const SET_UP_ROOTLESS = 'set up rootless Docker with "dockerd-rootless-setuptool.sh install"';
 const USE_PODMAN = `install the Docker CLI (often packaged as docker-cli) and ${START_PODMAN}`;
 
-/** These errors mean that something listens on the socket, but the engine has not started yet or is too busy. */
+/**
+ * These errors mean that something listens on the socket, but the engine has not started yet or is too busy.
+ */
 const IS_STARTING =
   /Internal Server Error|Bad Gateway|Service Unavailable|bad response from docker engine|connection reset|temporarily unavailable|\bEOF\b/i;
 
@@ -115,7 +117,8 @@ export function readEngine(answers: EngineAnswers, host: Host): Engine {
   if (client === undefined) return absent(answers, host);
   const server = parse<EngineVersion>(answers.version).Server;
   const info = parse<EngineInfo>(answers.info);
-  // The podman CLI can be installed as a script or a link named docker. Its flags and output differ from Docker's.
+  // The podman CLI can be installed as a script or a link named docker. Its flags and output differ from
+  // Docker's.
   if (/^podman/im.test(client) || info.host?.buildahVersion !== undefined) {
     const why = 'the "docker" command is podman, but kubelab needs the Docker CLI to use that engine';
     return { state: 'podman', why, mend: host.platform === 'linux' ? USE_PODMAN : USE_DOCKER };
@@ -264,13 +267,19 @@ function podmanRefusal(engine: RunningEngine): Obstacle | undefined {
   return engine.mode === 'rootless' ? rootlessRefusal(engine) : undefined;
 }
 
-/** Returns the engine's socket path on the machine where the engine runs. In a virtual machine, this is always the default path. */
+/**
+ * Returns the engine's socket path on the machine where the engine runs. In a virtual machine, this is always
+ * the default path.
+ */
 export function socketOf(engine: Engine): string {
   const isOwn = engine.state === 'running' && isOnLocalSocket(engine);
   return isOwn ? engine.endpoint.slice('unix://'.length) : USUAL_SOCKET;
 }
 
-/** Masks the credentials in an address. A password may contain any character, and the user name may be a token. */
+/**
+ * Masks the credentials in an address. A password may contain any character, and the user name may be a
+ * token.
+ */
 export function hidePassword(address: string): string {
   return address.startsWith('unix://') ? address : address.replace(/^([a-z][a-z\d+]*:\/\/)?.*@/is, '$1***@');
 }

@@ -1,8 +1,9 @@
 /**
- * Chooses devices on one node for all claims of a pod together (upstream: `k8s.io/dynamic-resource-allocation/structured`). Pure.
+ * Chooses devices on one node for all claims of a pod together (upstream:
+ * `k8s.io/dynamic-resource-allocation/structured`). Pure.
  *
- * This is a backtracking search. It goes through the claims and their requests in order, and picks the first devices that fit. If
- * the remaining requests cannot be satisfied, it backtracks and tries the next devices.
+ * This is a backtracking search. It goes through the claims and their requests in order, and picks the first
+ * devices that fit. If the remaining requests cannot be satisfied, it backtracks and tries the next devices.
  */
 import {
   type DeepReadonly,
@@ -20,12 +21,17 @@ import type { AnyClaim, AnyDeviceClass, Candidate, Capacity, DeviceWorld } from 
 
 /** Upstream's limit for the number of devices in one claim. */
 const DEVICES_PER_CLAIM_MAX = 32;
-/** The search stops after this many steps, so that a hard combination of claims cannot block the scheduler. */
+/**
+ * The search stops after this many steps, so that a hard combination of claims cannot block the scheduler.
+ */
 const STEPS_MAX = 50_000;
 const STEPS_PER_TIME_CHECK = 100;
 const TAINT_EFFECTS = ['NoSchedule', 'NoExecute'];
 
-/** Fails the scheduling attempt on all nodes. Thrown if the claim or its DeviceClass is invalid, or if the search times out. */
+/**
+ * Fails the scheduling attempt on all nodes. Thrown if the claim or its DeviceClass is invalid, or if the
+ * search times out.
+ */
 export class AllocationError extends Error {
   override readonly name = 'AllocationError';
 }
@@ -36,15 +42,24 @@ export type AnyRequest = DeepReadonly<ExactDeviceRequest | DeviceSubRequest>;
 export interface Choice {
   readonly option: Option;
   readonly candidate: Candidate;
-  /** The share of the device's capacity that this claim consumes. Only set if several claims may use the device. */
+  /**
+   * The share of the device's capacity that this claim consumes. Only set if several claims may use the
+   * device.
+   */
   readonly share: Capacity | undefined;
-  /** Whether this choice consumes the pool's shared counters. If several claims share a device, only the first one consumes them. */
+  /**
+   * Whether this choice consumes the pool's shared counters. If several claims share a device, only the first
+   * one consumes them.
+   */
   readonly needsCounters: boolean;
 }
 
 /** A device request, or one of its `firstAvailable` alternatives. */
 export interface Option {
-  /** The name of the request, such as `gpu`. For an alternative, it is `request/alternative`, such as `gpu/large`. */
+  /**
+   * The name of the request, such as `gpu`. For an alternative, it is `request/alternative`, such as
+   * `gpu/large`.
+   */
   readonly name: string;
   readonly wanted: AnyRequest;
   readonly deviceClass: AnyDeviceClass;
@@ -62,12 +77,14 @@ interface OpenClaim {
 }
 
 /**
- * The result of a search step. `too-many` means that the claim would exceed its device limit. Choosing other devices for earlier requests
- * cannot fix that.
+ * The result of a search step. `too-many` means that the claim would exceed its device limit. Choosing other
+ * devices for earlier requests cannot fix that.
  */
 type Outcome = 'found' | 'none' | 'too-many';
 
-/** Returns the chosen devices for each claim, in claim order, or the reason why the node cannot provide them. */
+/**
+ * Returns the chosen devices for each claim, in claim order, or the reason why the node cannot provide them.
+ */
 export function chooseDevices(
   claims: readonly AnyClaim[],
   world: DeviceWorld,
@@ -80,7 +97,10 @@ class Search {
   readonly #candidates: readonly Candidate[];
   readonly #counters: Counters;
   readonly #claims: readonly OpenClaim[];
-  /** The devices chosen for exclusive use, each mapped to its claims. A device can have several claims only if admin access is used. */
+  /**
+   * The devices chosen for exclusive use, each mapped to its claims. A device can have several claims only if
+   * admin access is used.
+   */
   readonly #taken = new Map<string, OpenClaim[]>();
   /** For each shared device, the capacity of each share that has been chosen so far. */
   readonly #shares = new Map<string, Capacity[]>();
@@ -147,8 +167,8 @@ class Search {
     const options = open.requests[requestIndex];
     if (options === undefined) {
       const outcome = this.#nextRequest(claimIndex + 1, 0);
-      // Turn the next claim's `too-many` outcome into `none`. Choosing other devices for the current claim cannot change how many devices
-      // the next claim needs.
+      // Turn the next claim's `too-many` outcome into `none`. Choosing other devices for the current claim
+      // cannot change how many devices the next claim needs.
       return outcome === 'too-many' ? 'none' : outcome;
     }
     let result: Outcome = 'too-many';
@@ -162,7 +182,10 @@ class Search {
     return result;
   }
 
-  /** Tries each combination of devices once. The same devices in a different order count as the same combination. */
+  /**
+   * Tries each combination of devices once. The same devices in a different order count as the same
+   * combination.
+   */
   #some(open: OpenClaim, option: Option, goOn: () => Outcome, taken = 0, firstIndex = 0): Outcome {
     if (taken === option.count) return goOn();
     if (open.chosen.length + option.count - taken > DEVICES_PER_CLAIM_MAX) return 'too-many';
@@ -263,7 +286,10 @@ class Search {
     if (needsCounters) this.#counters.giveBack(pool, device);
   }
 
-  /** Reports whether any claim already has a share of the device. If so, the device's counters have already been consumed. */
+  /**
+   * Reports whether any claim already has a share of the device. If so, the device's counters have already
+   * been consumed.
+   */
   #hasShares(id: string): boolean {
     return this.#world.inUse.shared.has(id) || (this.#shares.get(id) ?? []).length > 0;
   }

@@ -1,4 +1,7 @@
-/** Some devices are only prepared after they are allocated. Their drivers report readiness in binding conditions. Pure. */
+/**
+ * Some devices are only prepared after they are allocated. Their drivers report readiness in binding
+ * conditions. Pure.
+ */
 import { isConditionTrue } from '@kubelab/api';
 import type { AnyClaim } from './types.ts';
 

@@ -17,8 +17,8 @@ const wholeOf = (value: Quantity): bigint => {
 };
 
 /**
- * Returns the capacity that a request consumes: the requested amounts, rounded up to values that the device allows. Returns undefined if
- * the device lacks a requested capacity or does not allow that amount.
+ * Returns the capacity that a request consumes: the requested amounts, rounded up to values that the device
+ * allows. Returns undefined if the device lacks a requested capacity or does not allow that amount.
  */
 export function capacityTaken(device: AnyDevice, requests: Capacity = {}): Capacity | undefined {
   const capacity = device.capacity ?? {};

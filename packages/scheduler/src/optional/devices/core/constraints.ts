@@ -1,4 +1,7 @@
-/** Pure checks for a claim's constraints, which require its devices to have matching or distinct values for an attribute. */
+/**
+ * Pure checks for a claim's constraints, which require its devices to have matching or distinct values for an
+ * attribute.
+ */
 import type { DeepReadonly, DeviceConstraint } from '@kubelab/api';
 import type { Candidate } from './types.ts';
 
@@ -16,7 +19,9 @@ export class Constraint {
     this.#isDistinct = matchAttribute === undefined;
   }
 
-  /** Adds the device if the constraint allows it. `name` is the name of the request, or `request/alternative`. */
+  /**
+   * Adds the device if the constraint allows it. `name` is the name of the request, or `request/alternative`.
+   */
   add(name: string, candidate: Candidate): boolean {
     if (!this.#concerns(name)) return true;
     const value = attributeOf(candidate, this.#attribute);
@@ -38,7 +43,10 @@ export class Constraint {
   }
 }
 
-/** Looks up a device attribute such as `gpu.example.com/model`. The device may omit the prefix for its own driver's attributes. */
+/**
+ * Looks up a device attribute such as `gpu.example.com/model`. The device may omit the prefix for its own
+ * driver's attributes.
+ */
 function attributeOf({ device, slice }: Candidate, name: string): string | undefined {
   const slash = name.indexOf('/');
   const isOwn = name.slice(0, slash) === slice.spec.driver;

@@ -1,4 +1,6 @@
-/** Partitions of a device consume shared counters, so only some of them can be in use at the same time. Pure. */
+/**
+ * Partitions of a device consume shared counters, so only some of them can be in use at the same time. Pure.
+ */
 import { parseQuantity } from '@kubelab/api';
 import type { AnyDevice, DevicesInUse, Pool } from './types.ts';
 
@@ -11,7 +13,10 @@ export class Counters {
     this.#inUse = inUse;
   }
 
-  /** Subtracts the device's consumption from the pool's counters. Returns false and changes nothing if a counter would become negative. */
+  /**
+   * Subtracts the device's consumption from the pool's counters. Returns false and changes nothing if a
+   * counter would become negative.
+   */
   take(pool: Pool, device: AnyDevice): boolean {
     const left = this.#leftOf(pool);
     change(left, device, -1n);

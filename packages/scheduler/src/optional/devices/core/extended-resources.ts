@@ -1,6 +1,6 @@
 /**
- * Pure functions for extended resources, such as `example.com/gpu`, that are provided by a DRA driver. When a pod requests such resources,
- * the scheduler creates a ResourceClaim for them.
+ * Pure functions for extended resources, such as `example.com/gpu`, that are provided by a DRA driver. When a
+ * pod requests such resources, the scheduler creates a ResourceClaim for them.
  */
 import type { DeepReadonly, DeviceRequest, PodExtendedResourceClaimStatus } from '@kubelab/api';
 import type { AnyPod } from '../../../core/pod-info.ts';
@@ -21,8 +21,8 @@ interface Need {
 }
 
 /**
- * Builds the device requests for a pod's extended resources. Init containers finish before the other containers start, so they can reuse
- * the same devices.
+ * Builds the device requests for a pod's extended resources. Init containers finish before the other
+ * containers start, so they can reuse the same devices.
  */
 export function extendedRequests(
   { spec }: AnyPod,
@@ -66,7 +66,10 @@ export function extendedRequests(
 
 const countOf = ({ exactly }: DeviceRequest): number => exactly?.count ?? 0;
 
-/** Computes how many additional devices a container needs. It first reuses the devices that the requests in `others` ask for. */
+/**
+ * Computes how many additional devices a container needs. It first reuses the devices that the requests in
+ * `others` ask for.
+ */
 function needOf(
   container: Container | undefined,
   index: number,

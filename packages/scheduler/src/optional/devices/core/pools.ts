@@ -34,7 +34,10 @@ export function withTaints(
   });
 }
 
-/** Groups slices by pool, and keeps only each pool's newest generation. The driver is about to replace the older slices. */
+/**
+ * Groups slices by pool, and keeps only each pool's newest generation. The driver is about to replace the
+ * older slices.
+ */
 export function newestSlices(slices: readonly AnySlice[]): ReadonlyMap<string, readonly AnySlice[]> {
   const byPool = Map.groupBy(slices, ({ spec }) => `${spec.driver}/${spec.pool.name}`);
   for (const [pool, all] of byPool) {
@@ -48,8 +51,8 @@ export function newestSlices(slices: readonly AnySlice[]): ReadonlyMap<string, r
 }
 
 /**
- * Returns the pools that have devices for the node, in the order in which they are tried: sorted by name, but with pools that have binding
- * conditions last.
+ * Returns the pools that have devices for the node, in the order in which they are tried: sorted by name, but
+ * with pools that have binding conditions last.
  */
 export function poolsFor(node: AnyNode, byPool: ReadonlyMap<string, readonly AnySlice[]>): readonly Pool[] {
   const pools = [...byPool].flatMap(([id, slices]) => {
@@ -95,7 +98,10 @@ function poolOf(id: string, slices: readonly AnySlice[], here: readonly AnySlice
   }
 }
 
-/** Returns the amount of each shared counter, keyed by `set/counter`. Returns undefined if two counter sets have the same name. */
+/**
+ * Returns the amount of each shared counter, keyed by `set/counter`. Returns undefined if two counter sets
+ * have the same name.
+ */
 function countersOf(slices: readonly AnySlice[]): ReadonlyMap<string, bigint> | undefined {
   const sets = slices.flatMap(({ spec }) => spec.sharedCounters ?? []);
   if (new Set(sets.map(({ name }) => name)).size < sets.length) return undefined;

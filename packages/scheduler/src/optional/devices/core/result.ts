@@ -48,8 +48,8 @@ function resultOf({ option, candidate, share }: Choice, newShareId: () => string
 }
 
 /**
- * Returns the driver configuration for the allocation. Each DeviceClass's configuration appears once, and lists the requests that use the
- * class. The claim's own configuration comes last.
+ * Returns the driver configuration for the allocation. Each DeviceClass's configuration appears once, and
+ * lists the requests that use the class. The claim's own configuration comes last.
  */
 function configurationsOf(claim: AnyClaim, choices: readonly Choice[]): Configurations {
   const requests = claim.spec.devices?.requests ?? [];

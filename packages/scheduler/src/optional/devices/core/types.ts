@@ -23,8 +23,8 @@ export interface Pool {
   /** `driver/pool` */
   readonly id: string;
   /**
-   * A pool is `incomplete` while its driver is replacing its slices, and `invalid` if the slices contradict each other. Devices are only
-   * allocated from `ready` pools.
+   * A pool is `incomplete` while its driver is replacing its slices, and `invalid` if the slices contradict
+   * each other. Devices are only allocated from `ready` pools.
    */
   readonly state: 'ready' | 'incomplete' | 'invalid';
   /** The devices for the node, in the order in which they are tried. */
