@@ -4,12 +4,13 @@ import { dirname, join, resolve } from 'node:path';
 import { suite, test } from 'node:test';
 import { definitionNames, definitionOf } from '@kubelab/api/server';
 import { KNOWN_FEATURES } from '@kubelab/component-base/feature-gates';
+import { COMMENT_WIDTH_MAX, wideComments } from './tidy/comment-width.ts';
 import { bareDiscards, bareRecursiveDeletes } from './tidy/discards.ts';
 import { FOLDER_LAYERS } from './tidy/folder-layers.ts';
 import { ambiguousInvariants, idsIn } from './tidy/invariants.ts';
 import { modeTests } from './tidy/modes.ts';
 import { missingHeaders } from './tidy/reading-orders.ts';
-import { importsOf, readSourceFiles, sourceFile } from './tidy/source-files.ts';
+import { importsOf, readSourceFiles, shellScripts, sourceFile } from './tidy/source-files.ts';
 import {
   circles,
   importsOfOptionalParts,
@@ -251,6 +252,12 @@ suite('tidy', () => {
       return long >= 0 ? [`${path}:${long + 1}`] : [];
     });
     assert.deepEqual(wrong, []);
+  });
+
+  test(`comments end at column ${COMMENT_WIDTH_MAX}`, () => {
+    const javaScript = globSync('{lessons,scripts}/**/*.{cjs,mjs}', { cwd: ROOT });
+    const others = [...javaScript, ...shellScripts(ROOT)].map(read);
+    assert.deepEqual(wideComments([...everything, ...others]), []);
   });
 
   test('property tests use a fixed seed', () => {
