@@ -311,6 +311,7 @@ suite('a lab with kubectl and the dashboard', { skip: unavailable(), timeout: 60
   );
 
   test('a node that is cut off becomes NotReady, and recovers when it is reconnected', async (t) => {
+    await go('#/board');
     const stages = await lab.ok(['cut', 'node-2', '--watch']);
     t.diagnostic(stages);
     assert.match(stages, /node-2 cut off\n[^]*Node NotReady +\d/);
