@@ -349,6 +349,7 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
       'home',
       'image-cache',
       'images',
+      'ip-family',
       'kubeconfig',
       'members',
       'pki',
