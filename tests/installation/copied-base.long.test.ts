@@ -74,7 +74,8 @@ suite("the base image from the machine's programs", { skip, timeout: 900_000 }, 
 
     await inside('rm -r --one-file-system /volumes');
     await unpack(place, [], join(folder, 'node.tar'));
-    assert.deepEqual(await copyData([place], [], mkdtempSync(join(folder, 'restored-'))), saved);
+    await using restore = new DataRestore({ ...saved, version: DATA_VERSION }, folder, []);
+    assert.deepEqual((await restore.stage([place])).volumes, []);
   });
 
   test('hostPath folders and files can be saved and restored, with their attributes', async () => {

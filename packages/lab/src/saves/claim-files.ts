@@ -5,6 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { type Place, runAt, unpack } from '../drivers/volume-archive.ts';
+import { isUnchanged } from './core/digests.ts';
 import { type Detail, runFileScript } from './file-script.ts';
 
 /** Maps each volume to the digest of its files. */
@@ -46,13 +47,13 @@ export class VolumeRestore implements AsyncDisposable {
   /** Finds the volumes that differ from the save and unpacks their saved files. No volume changes yet. */
   stage(places: readonly Place[]): Promise<ChangedVolumes[]> {
     return atEach(places, async (place) => {
-      const [then, now] = [
-        this.#saved[place.name] ?? {},
-        await digestsAt(place, 'attributes', this.#staging),
-      ];
-      const handles = Object.keys({ ...then, ...now }).filter(
-        (one) => HANDLE.test(one) && then[one] !== now[one],
-      );
+      const [then, now] = [this.#saved[place.name] ?? {}, await digestsAt(place, 'files', this.#staging)];
+      let complete: Promise<Digests> | undefined;
+      const handles = await atEach(Object.keys({ ...then, ...now }), async (one) => {
+        const readAll = async () => (await (complete ??= digestsAt(place, 'attributes')))[one];
+        return HANDLE.test(one) && !(await isUnchanged(then[one], now[one], readAll)) ? [one] : [];
+      });
+
       const staged = this.#staged.get(place.name)?.handles ?? [];
       const missing = handles.filter((one) => one in then && !staged.includes(one));
       if (missing.length > 0) {

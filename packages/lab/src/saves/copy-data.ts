@@ -13,9 +13,10 @@ import { UsageError } from '@kubelab/component-base';
 import { pack, type Place } from '../drivers/volume-archive.ts';
 import { archiveOf, atEach, digestsAt, type DigestsByPlace } from './claim-files.ts';
 import { type DeclaredPath, declaredPaths } from './core/data-folders.ts';
+import { hasSameFiles } from './core/digests.ts';
 import { describeVolume, podsOfVolumes, uncopiedVolumes } from './core/volume-users.ts';
-import { withoutAttributes } from './file-script.ts';
 import { freezePods } from './freeze-pods.ts';
+import { stateOf } from './host-folder.ts';
 import { findData, type FolderKind, type PlaceData } from './lab-data.ts';
 
 export interface SavedFolder extends FolderKind {
@@ -101,33 +102,31 @@ async function copyOnce(found: readonly PlaceData[], objects: readonly KubeObjec
   let archiveCount = 0;
 
   const copyVolumes = async ({ place }: PlaceData) => {
-    const digests = await digestsAt(place, 'copy');
-    if (Object.keys(digests).length === 0) return;
-    await pack(place, Object.keys(digests), join(target, archiveOf(place.name)));
-    volumes[place.name] = digests;
+    const digests = await digestsAt(place, 'files');
+    const handles = Object.keys(digests);
+    if (handles.length === 0) return;
+
+    const archive = join(target, archiveOf(place.name));
+    const [, attributes] = await both(pack(place, handles, archive), digestsAt(place, 'copy'));
+    const withAttributes = handles.map((handle) => [handle, `${digests[handle]}${attributes[handle] ?? ''}`]);
+    volumes[place.name] = Object.fromEntries(withAttributes) as Record<string, string>;
 
     const after = await digestsAt(place, 'files');
-    for (const [handle, digest] of Object.entries(digests))
-      if (after[handle] !== withoutAttributes(digest)) changed.push(`the volume ${handle}`);
+    for (const handle of handles)
+      if (!hasSameFiles(digests[handle], after[handle])) changed.push(`the volume ${handle}`);
   };
   const copyFolders = (data: PlaceData) =>
     atEach(folders.get(data) ?? [], async ({ folder, kind }) => {
-      const state = await folder.describe('copy');
+      const state = await folder.describe('files');
       if (typeof state !== 'object') return [];
-      const archive = `folder_${++archiveCount}.tar`;
-      await folder.pack(state, join(target, archive));
-      const { digest, isFile } = state;
-      saved.push({
-        node: folder.node,
-        path: folder.path,
-        digest,
-        archive,
-        ...kind,
-        ...(isFile && { isFile }),
-      });
 
-      const after = await folder.describe('files');
-      if (typeof after !== 'object' || after.digest !== withoutAttributes(digest)) changed.push(folder.name);
+      const { node, path } = folder;
+      const archive = `folder_${++archiveCount}.tar`;
+      const [, attributes] = await both(folder.pack(state, join(target, archive)), folder.describe('copy'));
+      const digest = state.digest + (stateOf(attributes)?.digest ?? '');
+      saved.push({ node, path, digest, archive, ...kind, ...(state.isFile && { isFile: true }) });
+
+      if (!hasSameFiles(digest, stateOf(await folder.describe('files'))?.digest)) changed.push(folder.name);
       return [];
     });
 
@@ -166,4 +165,11 @@ export function usersOf(
     used === undefined ? hasClaims : paths.some((path) => isAtOrBelow(used, path) || isAtOrBelow(path, used));
   const all = [...users, ...podsOfVolumes(objects, place.name)];
   return [...new Set(all.filter(({ path }) => isAffected(path)).map(({ uid }) => uid))];
+}
+
+/** Like `Promise.all`, but waits for both, so that no process is still writing when the caller cleans up. */
+async function both<A, B>(a: Promise<A>, b: Promise<B>): Promise<[A, B]> {
+  // This only waits. The next line throws the first error.
+  await Promise.allSettled([a, b]);
+  return Promise.all([a, b]);
 }

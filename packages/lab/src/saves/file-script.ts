@@ -4,15 +4,10 @@ import type { FileHandle } from 'node:fs/promises';
 import { EXACT, type Place, runAt } from '../drivers/volume-archive.ts';
 
 /**
- * What a digest covers. `attributes` adds the extended attributes to what `files` covers, and `copy` also
- * fails if the files could not be restored from an archive.
+ * What a digest covers. `files` has its first two parts, and `attributes` all three. `copy` has only the last
+ * part, and fails if the files could not be restored from an archive.
  */
 export type Detail = 'none' | 'files' | 'attributes' | 'copy';
-
-/** The length of the first part of a digest, which is the same with every detail. */
-const FILES_DIGEST_LENGTH = 64;
-
-export const withoutAttributes = (digest: string) => digest.slice(0, FILES_DIGEST_LENGTH);
 
 export function runFileScript(place: Place, words: readonly string[], input?: FileHandle): Promise<string> {
   // The script is passed as text, because a node need not have the same version of it.

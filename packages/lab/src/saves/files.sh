@@ -16,18 +16,26 @@ exists() {
   fail "$problem"
 }
 
-exact_tar() (set -f && exec tar $XATTRS "$@")
+# A fixed time zone makes tar's listings faster.
+exact_tar() (set -f && TZ=UTC0 exec tar $XATTRS "$@")
 
-# Usage: digest DETAIL ENTRY [FILTER]. Prints a line that changes if a file's name, size, time, mode or owner
-# does. With the detail "attributes" or "copy", a second digest follows if any file has extended attributes.
+# Usage: digest DETAIL ENTRY [FILTER]. Prints a line that core/digests.ts describes. See Detail in
+# file-script.ts.
 digest() {
   detail=$1 && shift
   [ "$detail" != none ] || { echo; return; }
-  [ "$detail" != copy ] || require_short_paths "$@"
+  [ "$detail" != copy ] || { require_short_paths "$@"; digest_attributes "$@"; echo; return; }
 
-  sum=$(find "$@" -type s -o -type d -printf '%p %m %U %G\0' -o -printf '%p %y %m %U %G %s %T@ %l\0' |
-    sort -z | sha256sum)
-  printf %.64s "$sum"
+  # One pass over the files feeds both sums.
+  [ -d /proc/self/fd ] || fail 'cannot compare files, because /proc is not mounted'
+  sums=$({
+    inodes=$({
+      find "$@" -type s -o -fprintf /proc/self/fd/3 '%i %C@\n' -type d -printf '%p %m %U %G\0' \
+        -o -printf '%p %y %m %U %G %s %T@ %l\0' | sort -z | sha256sum >&4
+    } 3>&1 | sha256sum)
+    printf '_%.64s' "$inodes"
+  } 4>&1)
+  printf '%.64s_%s_' "$sums" "${sums##*_}"
   [ "$detail" = files ] || digest_attributes "$@"
   echo
 }
@@ -36,7 +44,7 @@ digest() {
 # pass is quick. It finds the files that tar marks with "*", and the second pass reads only those.
 digest_attributes() {
   names=$(find "$@" -type s -o -print0 |
-    exact_tar --hard-dereference --null --no-recursion -T - --quoting-style=c -cvvf /dev/null |
+    exact_tar --hard-dereference --null --no-recursion -T - --numeric-owner --quoting-style=c -cvvf /dev/null |
     sed -En '/^.{10}\*/ { s/^[^"]*"(([^"\\]|\\.)*)".*/\1/; s/\\"/"/g; p; }')
   [ -n "$names" ] || return 0
 

@@ -16,6 +16,9 @@ export interface FolderState {
 /** `linked`: a symbolic link is on the way to the path. `blocked`: one of its parents is a file. */
 export type Obstacle = 'linked' | 'blocked';
 
+export const stateOf = (found: FolderState | Obstacle | undefined) =>
+  typeof found === 'object' ? found : undefined;
+
 export interface FolderAddress {
   readonly node: string;
   /** The path as the node's pods name it. */

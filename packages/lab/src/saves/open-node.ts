@@ -35,7 +35,9 @@ export class OpenNode {
 
     // DATA-1: the kubelet records real paths, but a host mount's path may lead through a symbolic link.
     const mounts = files.hostMounts.map(normalPath);
-    const [dataFolder = '', ...real] = await realPaths(place, files, [dataFolderOf(place), ...mounts]);
+    const hasOthers = mounts.length + foreignMounts(files.mountInfo, [], dataFolderOf(place)).length > 0;
+    const toResolve = hasOthers ? [dataFolderOf(place), ...mounts] : [];
+    const [dataFolder = dataFolderOf(place), ...real] = await realPaths(place, files, toResolve);
     const given = [...mounts, ...real, ...mounts.flatMap((mount) => mountedFrom(dataFolderOf(place), mount))];
     const hostMounts = [...given, ...foreignMounts(files.mountInfo, given, dataFolder)];
     const mountPoints = mountsWithin(files.mountInfo, '').filter((point) => point.length > 1);

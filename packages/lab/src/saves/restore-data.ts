@@ -7,8 +7,9 @@ import type { Place } from '../drivers/volume-archive.ts';
 import { atEach, type ChangedVolumes, VolumeRestore } from './claim-files.ts';
 import { DATA_VERSION, type DataCopy, type DataVersion, type SavedFolder, usersOf } from './copy-data.ts';
 import { covers, declaredPaths, isOfControlPlane, isOfHost, mayHoldData } from './core/data-folders.ts';
+import { isUnchanged } from './core/digests.ts';
 import { freezePods } from './freeze-pods.ts';
-import type { FolderState, HostFolder, Obstacle } from './host-folder.ts';
+import { type HostFolder, type Obstacle, stateOf } from './host-folder.ts';
 import { findData, type PlaceData } from './lab-data.ts';
 
 const OBSTACLES = {
@@ -121,10 +122,11 @@ export class DataRestore implements AsyncDisposable {
       if (system.includes(each.path) || isOfControlPlane(node.layout, each.path)) return [];
 
       const folder = node.folder(each.path, [...savedPaths, ...system, ...ofControlPlane], each.isUserFolder);
-      const state = isOfHost(node.layout, each.path) ? 'mounted' : await folder.describe('attributes');
+      const state = isOfHost(node.layout, each.path) ? 'mounted' : await folder.describe('files');
       if (typeof state === 'string')
         throw new Error(`${folder.name} ${OBSTACLES[state]}, so its saved files cannot be restored there`);
-      if (state?.digest === each.digest) return [];
+      const readAll = async () => stateOf(await folder.describe('attributes'))?.digest;
+      if (await isUnchanged(each.digest, state?.digest, readAll)) return [];
 
       await this.#check(each, folder);
       return [{ data, folder, saved: each }];
@@ -201,6 +203,3 @@ export class DataRestore implements AsyncDisposable {
     });
   }
 }
-
-const stateOf = (state: FolderState | Obstacle | undefined) =>
-  typeof state === 'object' ? state : undefined;
