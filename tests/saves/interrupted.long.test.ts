@@ -182,7 +182,10 @@ for (const driver of ['netns', 'docker'])
         const holds = () => existsSync(lock) && readFileSync(lock, 'utf8').startsWith(`${reset.pid} `);
         await eventually('the reset runs', holds, 60_000, 10);
 
-        const { code, stdout, stderr } = await lab.kubelab(words, { timeoutMs: 600_000 });
+        // Before a `down`, `lab.kubelab` records the lab, which can take longer than the reset.
+        const { code, stdout, stderr } = await (words[0] === 'down'
+          ? lab.bare([...words, '--name', lab.name])
+          : lab.kubelab(words, { timeoutMs: 600_000 }));
         assert.equal(code, 0, stderr);
         assert.match(stdout + stderr, new RegExp(`Waiting for process ${reset.pid}, which is resetting`));
         const outcome = await reset.ended;
