@@ -1,5 +1,5 @@
 import { PROTO_SCALARS, type ProtobufFields } from './protobuf.ts';
-import type { SourceFile } from './sources.ts';
+import { type SourceFile, withOpenApiRepository } from './sources.ts';
 
 type Fields = Record<string, readonly (string | number)[]>;
 
@@ -23,7 +23,7 @@ function readMessages(text: string, messages: Record<string, Fields>): void {
   for (const line of text.split('\n').map((raw) => raw.trim())) {
     const [, packageName] = /^package ([\w.]+);/.exec(line) ?? [];
     const [, message] = /^message (\w+) \{/.exec(line) ?? [];
-    if (packageName !== undefined) pkg = packageName;
+    if (packageName !== undefined) pkg = withOpenApiRepository(packageName);
     if (message !== undefined) messages[`${pkg}.${message}`] = fields = {};
 
     const [, label, type = '', name = '', number] = FIELD.exec(line) ?? [];

@@ -7,7 +7,7 @@ import { createGunzip } from 'node:zlib';
 import { extract } from 'tar-stream';
 
 const STAGING = 'staging/src/k8s.io/';
-const API_REPOSITORIES = `${STAGING}{api,apimachinery,apiextensions-apiserver,kube-aggregator}`;
+const API_REPOSITORIES = `${STAGING}{api,apimachinery,apiextensions-api,kube-aggregator}`;
 
 /**
  * The path of each input in the repository. `*` matches part of a name, `**` any folders, and `{a,b}` either
@@ -32,12 +32,17 @@ export interface SourceFile {
 /** Returns the files of an input, sorted by path. Throws if there are none. */
 export type Sources = (input: keyof typeof INPUTS) => readonly [SourceFile, ...SourceFile[]];
 
+/** OpenAPI names the types in the repository `apiextensions-api` after the API server that serves them. */
+export const withOpenApiRepository = (name: string): string =>
+  name.replace(/\bapiextensions[-_]api\b/, '$&server');
+
 /**
  * Converts a file such as `staging/src/k8s.io/api/core/v1/types.go` to its package's name in OpenAPI,
  * `io.k8s.api.core.v1`.
  */
 export function packageOf(file: SourceFile): string {
-  return `io.k8s.${path.posix.dirname(file.path).slice(STAGING.length).replaceAll('/', '.')}`;
+  const folder = path.posix.dirname(file.path).slice(STAGING.length);
+  return `io.k8s.${withOpenApiRepository(folder).replaceAll('/', '.')}`;
 }
 
 /** `path.matchesGlob` would compile the pattern again for each of the repository's 25,000 files. */

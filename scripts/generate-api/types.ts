@@ -18,7 +18,13 @@ const TS_TYPES: Readonly<Record<string, string>> = {
 
 /** Fields that the server sets on every stored object, so that their types need not be optional. */
 const ALWAYS_SET: Readonly<Record<string, readonly string[]>> = {
+  ContainerResourceMetricStatus: ['container', 'current', 'name'],
+  ExternalMetricStatus: ['current', 'metric'],
+  MetricStatus: ['type'],
   ObjectMeta: ['name', 'uid', 'resourceVersion', 'creationTimestamp'],
+  ObjectMetricStatus: ['current', 'describedObject', 'metric'],
+  PodsMetricStatus: ['current', 'metric'],
+  ResourceMetricStatus: ['current', 'name'],
 };
 
 const TIME_ALIASES = `/** RFC 3339 in whole seconds, UTC. */
@@ -83,6 +89,9 @@ function interfaceSource(name: string, row: DefinitionRow, kinds: ReadonlySet<st
   const isKind = kinds.has(name);
   const hasMeta = 'metadata' in row.fields;
   const required = new Set([...(row.required ?? []), ...(ALWAYS_SET[name] ?? [])]);
+  // Upstream marks these two as optional in some conditions, but always writes them.
+  if (name.endsWith('Condition'))
+    for (const field of ['type', 'status']) if (field in (row.zeros ?? {})) required.add(field);
   if (hasMeta && 'spec' in row.fields) required.add('spec');
   if (isKind) required.add('metadata').delete('status');
   const lines = Object.entries(row.fields).map(([field, value]) => {

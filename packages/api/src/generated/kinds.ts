@@ -36,6 +36,8 @@ export type {
   AdmissionregistrationV1beta1Variable,
   Affinity,
   AggregationRule,
+  AllCompositeDisruptionMode,
+  AllDisruptionMode,
   AllocatedDeviceStatus,
   AllocationResult,
   ApiextensionsV1ServiceReference,
@@ -45,19 +47,22 @@ export type {
   ApplyConfiguration,
   AttachedVolume,
   AuditAnnotation,
+  AuthorizationOptions,
+  AuthorizationV1Condition,
   AutoscalingV1CrossVersionObjectReference,
   AutoscalingV1HorizontalPodAutoscalerSpec,
   AutoscalingV1HorizontalPodAutoscalerStatus,
   AzureDiskVolumeSource,
   AzureFilePersistentVolumeSource,
   AzureFileVolumeSource,
-  BasicDevice,
   BasicSchedulingPolicy,
   BoundObjectReference,
   CELDeviceSelector,
   CSIDriverSpec,
   CSINodeDriver,
+  CSINodeDriverRegistration,
   CSINodeSpec,
+  CSINodeStatus,
   CSIPersistentVolumeSource,
   CSIVolumeSource,
   Capabilities,
@@ -69,14 +74,27 @@ export type {
   CertificateSigningRequestCondition,
   CertificateSigningRequestSpec,
   CertificateSigningRequestStatus,
-  CertificatesV1alpha1ClusterTrustBundleSpec,
+  CertificatesV1beta1ClusterTrustBundleSpec,
+  CertificatesV1beta1PodCertificateRequestSpec,
+  CertificatesV1beta1PodCertificateRequestStatus,
+  CgroupOptions,
   CinderPersistentVolumeSource,
   CinderVolumeSource,
   ClientIPConfig,
   ClusterTrustBundleProjection,
   ClusterTrustBundleSpec,
   ComponentCondition,
+  CompositeBasicSchedulingPolicy,
+  CompositeDisruptionMode,
+  CompositeGangSchedulingPolicy,
+  CompositePodGroupSchedulingConstraints,
+  CompositePodGroupSchedulingPolicy,
+  CompositePodGroupSpec,
+  CompositePodGroupStatus,
+  CompositePodGroupTemplate,
   Condition,
+  ConditionsAwareDecision,
+  ConditionsMap,
   ConfigMapEnvSource,
   ConfigMapKeySelector,
   ConfigMapNodeConfigSource,
@@ -100,7 +118,10 @@ export type {
   CoordinationV1alpha2LeaseCandidateSpec,
   CoreV1ResourceClaim,
   Counter,
+  CounterRequirement,
   CounterSet,
+  CounterSetConsumption,
+  CounterValueFrom,
   CronJobSpec,
   CronJobStatus,
   CrossVersionObjectReference,
@@ -122,6 +143,7 @@ export type {
   DaemonSetUpdateStrategy,
   DeleteOptions,
   DeploymentCondition,
+  DeploymentSchedulingConfiguration,
   DeploymentSpec,
   DeploymentStatus,
   DeploymentStrategy,
@@ -136,6 +158,7 @@ export type {
   DeviceClassSpec,
   DeviceConstraint,
   DeviceCounterConsumption,
+  DeviceDerivedAttribute,
   DeviceRequest,
   DeviceRequestAllocationResult,
   DeviceSelector,
@@ -146,6 +169,7 @@ export type {
   DeviceTaintSelector,
   DeviceToleration,
   DiscoveryV1EndpointPort,
+  DisruptionMode,
   DownwardAPIProjection,
   DownwardAPIVolumeFile,
   DownwardAPIVolumeSource,
@@ -165,13 +189,24 @@ export type {
   EventSource,
   EventsV1EventSeries,
   Eviction,
+  EvictionPodReference,
+  EvictionRequestPodReference,
+  EvictionRequestSpec,
+  EvictionRequestStatus,
+  EvictionRequestTarget,
+  EvictionResponder,
+  EvictionSpec,
+  EvictionStatus,
+  EvictionTarget,
   ExactDeviceRequest,
   ExecAction,
   ExemptPriorityLevelConfiguration,
   ExpressionWarning,
+  ExtendedResourceRequest,
   ExternalDocumentation,
   ExternalMetricSource,
   ExternalMetricStatus,
+  ExtraNodeAllocatableResource,
   FCVolumeSource,
   FieldSelectorAttributes,
   FieldSelectorRequirement,
@@ -230,6 +265,7 @@ export type {
   JSONPatch,
   JSONSchemaProps,
   JobCondition,
+  JobSchedulingConfiguration,
   JobSpec,
   JobStatus,
   JobTemplateSpec,
@@ -266,6 +302,7 @@ export type {
   MutatingWebhook,
   Mutation,
   NFSVolumeSource,
+  NamedConditionsAwareDecision,
   NamedRuleWithOperations,
   NamespaceCondition,
   NamespaceSpec,
@@ -276,19 +313,17 @@ export type {
   NetworkPolicyPeer,
   NetworkPolicyPort,
   NetworkPolicySpec,
-  NetworkingV1beta1IPAddressSpec,
-  NetworkingV1beta1ParentReference,
-  NetworkingV1beta1ServiceCIDRSpec,
-  NetworkingV1beta1ServiceCIDRStatus,
   NodeAddress,
   NodeAffinity,
-  NodeAllocatableResourceClaimStatus,
-  NodeAllocatableResourceMapping,
+  NodeAllocatableMapping,
+  NodeAllocatableOverhead,
+  NodeAllocatableResource,
   NodeCondition,
   NodeConfigSource,
   NodeConfigStatus,
   NodeDaemonEndpoints,
   NodeFeatures,
+  NodePodPreemptionPolicy,
   NodeRuntimeHandler,
   NodeRuntimeHandlerFeatures,
   NodeSelector,
@@ -312,6 +347,7 @@ export type {
   ParamKind,
   ParamRef,
   ParentReference,
+  PartitionTypeStatus,
   PersistentVolumeClaimCondition,
   PersistentVolumeClaimSpec,
   PersistentVolumeClaimStatus,
@@ -343,7 +379,6 @@ export type {
   PodGroupSpec,
   PodGroupStatus,
   PodGroupTemplate,
-  PodGroupTemplateReference,
   PodIP,
   PodOS,
   PodReadinessGate,
@@ -355,6 +390,7 @@ export type {
   PodSpec,
   PodStatus,
   PodTemplateSpec,
+  PodVolumeStatus,
   PodsMetricSource,
   PodsMetricStatus,
   PolicyRule,
@@ -381,6 +417,7 @@ export type {
   ReplicationControllerCondition,
   ReplicationControllerSpec,
   ReplicationControllerStatus,
+  Requester,
   ResourceAttributes,
   ResourceClaimConsumerReference,
   ResourceClaimSpec,
@@ -404,40 +441,6 @@ export type {
   ResourceV1alpha3DeviceTaintRuleSpec,
   ResourceV1alpha3DeviceTaintRuleStatus,
   ResourceV1alpha3DeviceTaintSelector,
-  ResourceV1beta1AllocatedDeviceStatus,
-  ResourceV1beta1AllocationResult,
-  ResourceV1beta1CELDeviceSelector,
-  ResourceV1beta1CapacityRequestPolicy,
-  ResourceV1beta1CapacityRequestPolicyRange,
-  ResourceV1beta1CapacityRequirements,
-  ResourceV1beta1Counter,
-  ResourceV1beta1CounterSet,
-  ResourceV1beta1Device,
-  ResourceV1beta1DeviceAllocationConfiguration,
-  ResourceV1beta1DeviceAllocationResult,
-  ResourceV1beta1DeviceAttribute,
-  ResourceV1beta1DeviceCapacity,
-  ResourceV1beta1DeviceClaim,
-  ResourceV1beta1DeviceClaimConfiguration,
-  ResourceV1beta1DeviceClassConfiguration,
-  ResourceV1beta1DeviceClassSpec,
-  ResourceV1beta1DeviceConstraint,
-  ResourceV1beta1DeviceCounterConsumption,
-  ResourceV1beta1DeviceRequest,
-  ResourceV1beta1DeviceRequestAllocationResult,
-  ResourceV1beta1DeviceSelector,
-  ResourceV1beta1DeviceSubRequest,
-  ResourceV1beta1DeviceTaint,
-  ResourceV1beta1DeviceToleration,
-  ResourceV1beta1NetworkDeviceData,
-  ResourceV1beta1NodeAllocatableResourceMapping,
-  ResourceV1beta1OpaqueDeviceConfiguration,
-  ResourceV1beta1ResourceClaimConsumerReference,
-  ResourceV1beta1ResourceClaimSpec,
-  ResourceV1beta1ResourceClaimStatus,
-  ResourceV1beta1ResourceClaimTemplateSpec,
-  ResourceV1beta1ResourcePool,
-  ResourceV1beta1ResourceSliceSpec,
   ResourceV1beta2AllocatedDeviceStatus,
   ResourceV1beta2AllocationResult,
   ResourceV1beta2CELDeviceSelector,
@@ -445,7 +448,10 @@ export type {
   ResourceV1beta2CapacityRequestPolicyRange,
   ResourceV1beta2CapacityRequirements,
   ResourceV1beta2Counter,
+  ResourceV1beta2CounterRequirement,
   ResourceV1beta2CounterSet,
+  ResourceV1beta2CounterSetConsumption,
+  ResourceV1beta2CounterValueFrom,
   ResourceV1beta2Device,
   ResourceV1beta2DeviceAllocationConfiguration,
   ResourceV1beta2DeviceAllocationResult,
@@ -457,15 +463,22 @@ export type {
   ResourceV1beta2DeviceClassSpec,
   ResourceV1beta2DeviceConstraint,
   ResourceV1beta2DeviceCounterConsumption,
+  ResourceV1beta2DeviceDerivedAttribute,
   ResourceV1beta2DeviceRequest,
   ResourceV1beta2DeviceRequestAllocationResult,
   ResourceV1beta2DeviceSelector,
   ResourceV1beta2DeviceSubRequest,
   ResourceV1beta2DeviceTaint,
+  ResourceV1beta2DeviceTaintRuleSpec,
+  ResourceV1beta2DeviceTaintRuleStatus,
+  ResourceV1beta2DeviceTaintSelector,
   ResourceV1beta2DeviceToleration,
   ResourceV1beta2ExactDeviceRequest,
+  ResourceV1beta2ExtendedResourceRequest,
   ResourceV1beta2NetworkDeviceData,
-  ResourceV1beta2NodeAllocatableResourceMapping,
+  ResourceV1beta2NodeAllocatableMapping,
+  ResourceV1beta2NodeAllocatableOverhead,
+  ResourceV1beta2NodeAllocatableResource,
   ResourceV1beta2OpaqueDeviceConfiguration,
   ResourceV1beta2ResourceClaimConsumerReference,
   ResourceV1beta2ResourceClaimSpec,
@@ -473,6 +486,7 @@ export type {
   ResourceV1beta2ResourceClaimTemplateSpec,
   ResourceV1beta2ResourcePool,
   ResourceV1beta2ResourceSliceSpec,
+  ResponderStatus,
   RoleRef,
   RollingUpdateDaemonSet,
   RollingUpdateDeployment,
@@ -485,7 +499,33 @@ export type {
   ScaleSpec,
   ScaleStatus,
   Scheduling,
-  SchedulingV1alpha2TypedLocalObjectReference,
+  SchedulingV1alpha3AllCompositeDisruptionMode,
+  SchedulingV1alpha3AllDisruptionMode,
+  SchedulingV1alpha3BasicSchedulingPolicy,
+  SchedulingV1alpha3CompositeBasicSchedulingPolicy,
+  SchedulingV1alpha3CompositeDisruptionMode,
+  SchedulingV1alpha3CompositeGangSchedulingPolicy,
+  SchedulingV1alpha3CompositePodGroupSchedulingConstraints,
+  SchedulingV1alpha3CompositePodGroupSchedulingPolicy,
+  SchedulingV1alpha3CompositePodGroupSpec,
+  SchedulingV1alpha3CompositePodGroupStatus,
+  SchedulingV1alpha3CompositePodGroupTemplate,
+  SchedulingV1alpha3DisruptionMode,
+  SchedulingV1alpha3GangSchedulingPolicy,
+  SchedulingV1alpha3PodGroupResourceClaim,
+  SchedulingV1alpha3PodGroupResourceClaimStatus,
+  SchedulingV1alpha3PodGroupSchedulingConstraints,
+  SchedulingV1alpha3PodGroupSchedulingPolicy,
+  SchedulingV1alpha3PodGroupSpec,
+  SchedulingV1alpha3PodGroupStatus,
+  SchedulingV1alpha3PodGroupTemplate,
+  SchedulingV1alpha3SingleCompositeDisruptionMode,
+  SchedulingV1alpha3SingleDisruptionMode,
+  SchedulingV1alpha3TopologyConstraint,
+  SchedulingV1alpha3TypedLocalObjectReference,
+  SchedulingV1alpha3WorkloadReference,
+  SchedulingV1alpha3WorkloadSpec,
+  SchedulingV1beta1TypedLocalObjectReference,
   ScopeSelector,
   ScopedResourceSelectorRequirement,
   SeccompProfile,
@@ -495,6 +535,8 @@ export type {
   SecretReference,
   SecretVolumeSource,
   SecurityContext,
+  SecurityProfileOCI,
+  SecurityProfileOCIBase,
   SelectableField,
   SelfSubjectAccessReviewSpec,
   SelfSubjectReviewStatus,
@@ -512,6 +554,10 @@ export type {
   ServiceStatus,
   SessionAffinityConfig,
   ShardInfo,
+  ShareableCapacityStatus,
+  ShareableSummaryStatus,
+  SingleCompositeDisruptionMode,
+  SingleDisruptionMode,
   SleepAction,
   StatefulSetCondition,
   StatefulSetOrdinals,
@@ -522,6 +568,8 @@ export type {
   Status,
   StatusCause,
   StatusDetails,
+  StorageHealth,
+  StorageHealthCondition,
   StorageOSPersistentVolumeSource,
   StorageOSVolumeSource,
   StorageV1TokenRequest,
@@ -530,6 +578,8 @@ export type {
   StorageVersionMigrationStatus,
   StorageVersionSpec,
   StorageVersionStatus,
+  StoragemigrationV1beta1StorageVersionMigrationSpec,
+  StoragemigrationV1beta1StorageVersionMigrationStatus,
   Subject,
   SubjectAccessReviewSpec,
   SubjectAccessReviewStatus,
@@ -539,6 +589,7 @@ export type {
   Sysctl,
   TCPSocketAction,
   Taint,
+  TargetResponder,
   Time,
   TokenRequest,
   TokenRequestSpec,
@@ -553,6 +604,7 @@ export type {
   TypeChecking,
   TypedLocalObjectReference,
   TypedObjectReference,
+  UnconditionalDecision,
   UncountedTerminatedPods,
   UserInfo,
   UserSubject,
@@ -569,6 +621,8 @@ export type {
   VolumeAttachmentStatus,
   VolumeDevice,
   VolumeError,
+  VolumeHealthCondition,
+  VolumeHealthStatus,
   VolumeMount,
   VolumeMountStatus,
   VolumeNodeAffinity,
@@ -582,8 +636,17 @@ export type {
   WebhookConversion,
   WeightedPodAffinityTerm,
   WindowsSecurityContextOptions,
-  WorkloadPodGroupTemplateReference,
+  WorkloadPodGroupAllDisruptionMode,
+  WorkloadPodGroupBasicSchedulingPolicy,
+  WorkloadPodGroupDisruptionMode,
+  WorkloadPodGroupGangSchedulingPolicy,
+  WorkloadPodGroupResourceClaim,
+  WorkloadPodGroupSchedulingConstraints,
+  WorkloadPodGroupSchedulingPolicy,
+  WorkloadPodGroupSingleDisruptionMode,
+  WorkloadReference,
   WorkloadSpec,
+  WorkloadTopologyConstraint,
 } from './types.ts';
 
 export type APIService = t.APIService;
@@ -619,8 +682,11 @@ export const CSIStorageCapacity: ResourceType<t.CSIStorageCapacity> = resourceTy
 export type CertificateSigningRequest = t.CertificateSigningRequest;
 export const CertificateSigningRequest: ResourceType<t.CertificateSigningRequest> = resourceType('certificates.k8s.io', 'v1', 'certificatesigningrequests', 'CertificateSigningRequest', false);
 
-export type CertificatesV1alpha1ClusterTrustBundle = t.CertificatesV1alpha1ClusterTrustBundle;
-export const CertificatesV1alpha1ClusterTrustBundle: ResourceType<t.CertificatesV1alpha1ClusterTrustBundle> = resourceType('certificates.k8s.io', 'v1alpha1', 'clustertrustbundles', 'ClusterTrustBundle', false);
+export type CertificatesV1beta1ClusterTrustBundle = t.CertificatesV1beta1ClusterTrustBundle;
+export const CertificatesV1beta1ClusterTrustBundle: ResourceType<t.CertificatesV1beta1ClusterTrustBundle> = resourceType('certificates.k8s.io', 'v1beta1', 'clustertrustbundles', 'ClusterTrustBundle', false);
+
+export type CertificatesV1beta1PodCertificateRequest = t.CertificatesV1beta1PodCertificateRequest;
+export const CertificatesV1beta1PodCertificateRequest: ResourceType<t.CertificatesV1beta1PodCertificateRequest> = resourceType('certificates.k8s.io', 'v1beta1', 'podcertificaterequests', 'PodCertificateRequest', true);
 
 export type ClusterRole = t.ClusterRole;
 export const ClusterRole: ResourceType<t.ClusterRole> = resourceType('rbac.authorization.k8s.io', 'v1', 'clusterroles', 'ClusterRole', false);
@@ -629,10 +695,13 @@ export type ClusterRoleBinding = t.ClusterRoleBinding;
 export const ClusterRoleBinding: ResourceType<t.ClusterRoleBinding> = resourceType('rbac.authorization.k8s.io', 'v1', 'clusterrolebindings', 'ClusterRoleBinding', false);
 
 export type ClusterTrustBundle = t.ClusterTrustBundle;
-export const ClusterTrustBundle: ResourceType<t.ClusterTrustBundle> = resourceType('certificates.k8s.io', 'v1beta1', 'clustertrustbundles', 'ClusterTrustBundle', false);
+export const ClusterTrustBundle: ResourceType<t.ClusterTrustBundle> = resourceType('certificates.k8s.io', 'v1', 'clustertrustbundles', 'ClusterTrustBundle', false);
 
 export type ComponentStatus = t.ComponentStatus;
 export const ComponentStatus: ResourceType<t.ComponentStatus> = resourceType('', 'v1', 'componentstatuses', 'ComponentStatus', false);
+
+export type CompositePodGroup = t.CompositePodGroup;
+export const CompositePodGroup: ResourceType<t.CompositePodGroup> = resourceType('scheduling.k8s.io', 'v1beta1', 'compositepodgroups', 'CompositePodGroup', true);
 
 export type ConfigMap = t.ConfigMap;
 export const ConfigMap: ResourceType<t.ConfigMap> = resourceType('', 'v1', 'configmaps', 'ConfigMap', true);
@@ -659,7 +728,7 @@ export type DeviceClass = t.DeviceClass;
 export const DeviceClass: ResourceType<t.DeviceClass> = resourceType('resource.k8s.io', 'v1', 'deviceclasses', 'DeviceClass', false);
 
 export type DeviceTaintRule = t.DeviceTaintRule;
-export const DeviceTaintRule: ResourceType<t.DeviceTaintRule> = resourceType('resource.k8s.io', 'v1beta2', 'devicetaintrules', 'DeviceTaintRule', false);
+export const DeviceTaintRule: ResourceType<t.DeviceTaintRule> = resourceType('resource.k8s.io', 'v1', 'devicetaintrules', 'DeviceTaintRule', false);
 
 export type EndpointSlice = t.EndpointSlice;
 export const EndpointSlice: ResourceType<t.EndpointSlice> = resourceType('discovery.k8s.io', 'v1', 'endpointslices', 'EndpointSlice', true);
@@ -672,6 +741,9 @@ export const Event: ResourceType<t.Event> = resourceType('', 'v1', 'events', 'Ev
 
 export type EventsV1Event = t.EventsV1Event;
 export const EventsV1Event: ResourceType<t.EventsV1Event> = resourceType('events.k8s.io', 'v1', 'events', 'Event', true);
+
+export type EvictionRequest = t.EvictionRequest;
+export const EvictionRequest: ResourceType<t.EvictionRequest> = resourceType('lifecycle.k8s.io', 'v1alpha1', 'evictionrequests', 'EvictionRequest', true);
 
 export type FlowSchema = t.FlowSchema;
 export const FlowSchema: ResourceType<t.FlowSchema> = resourceType('flowcontrol.apiserver.k8s.io', 'v1', 'flowschemas', 'FlowSchema', false);
@@ -697,6 +769,9 @@ export const Lease: ResourceType<t.Lease> = resourceType('coordination.k8s.io', 
 export type LeaseCandidate = t.LeaseCandidate;
 export const LeaseCandidate: ResourceType<t.LeaseCandidate> = resourceType('coordination.k8s.io', 'v1beta1', 'leasecandidates', 'LeaseCandidate', true);
 
+export type LifecycleV1alpha1Eviction = t.LifecycleV1alpha1Eviction;
+export const LifecycleV1alpha1Eviction: ResourceType<t.LifecycleV1alpha1Eviction> = resourceType('lifecycle.k8s.io', 'v1alpha1', 'evictions', 'Eviction', true);
+
 export type LimitRange = t.LimitRange;
 export const LimitRange: ResourceType<t.LimitRange> = resourceType('', 'v1', 'limitranges', 'LimitRange', true);
 
@@ -718,12 +793,6 @@ export const Namespace: ResourceType<t.Namespace> = resourceType('', 'v1', 'name
 export type NetworkPolicy = t.NetworkPolicy;
 export const NetworkPolicy: ResourceType<t.NetworkPolicy> = resourceType('networking.k8s.io', 'v1', 'networkpolicies', 'NetworkPolicy', true);
 
-export type NetworkingV1beta1IPAddress = t.NetworkingV1beta1IPAddress;
-export const NetworkingV1beta1IPAddress: ResourceType<t.NetworkingV1beta1IPAddress> = resourceType('networking.k8s.io', 'v1beta1', 'ipaddresses', 'IPAddress', false);
-
-export type NetworkingV1beta1ServiceCIDR = t.NetworkingV1beta1ServiceCIDR;
-export const NetworkingV1beta1ServiceCIDR: ResourceType<t.NetworkingV1beta1ServiceCIDR> = resourceType('networking.k8s.io', 'v1beta1', 'servicecidrs', 'ServiceCIDR', false);
-
 export type Node = t.Node;
 export const Node: ResourceType<t.Node> = resourceType('', 'v1', 'nodes', 'Node', false);
 
@@ -737,13 +806,13 @@ export type Pod = t.Pod;
 export const Pod: ResourceType<t.Pod> = resourceType('', 'v1', 'pods', 'Pod', true);
 
 export type PodCertificateRequest = t.PodCertificateRequest;
-export const PodCertificateRequest: ResourceType<t.PodCertificateRequest> = resourceType('certificates.k8s.io', 'v1beta1', 'podcertificaterequests', 'PodCertificateRequest', true);
+export const PodCertificateRequest: ResourceType<t.PodCertificateRequest> = resourceType('certificates.k8s.io', 'v1', 'podcertificaterequests', 'PodCertificateRequest', true);
 
 export type PodDisruptionBudget = t.PodDisruptionBudget;
 export const PodDisruptionBudget: ResourceType<t.PodDisruptionBudget> = resourceType('policy', 'v1', 'poddisruptionbudgets', 'PodDisruptionBudget', true);
 
 export type PodGroup = t.PodGroup;
-export const PodGroup: ResourceType<t.PodGroup> = resourceType('scheduling.k8s.io', 'v1alpha2', 'podgroups', 'PodGroup', true);
+export const PodGroup: ResourceType<t.PodGroup> = resourceType('scheduling.k8s.io', 'v1beta1', 'podgroups', 'PodGroup', true);
 
 export type PodTemplate = t.PodTemplate;
 export const PodTemplate: ResourceType<t.PodTemplate> = resourceType('', 'v1', 'podtemplates', 'PodTemplate', true);
@@ -778,20 +847,11 @@ export const ResourceSlice: ResourceType<t.ResourceSlice> = resourceType('resour
 export type ResourceV1alpha3DeviceTaintRule = t.ResourceV1alpha3DeviceTaintRule;
 export const ResourceV1alpha3DeviceTaintRule: ResourceType<t.ResourceV1alpha3DeviceTaintRule> = resourceType('resource.k8s.io', 'v1alpha3', 'devicetaintrules', 'DeviceTaintRule', false);
 
-export type ResourceV1beta1DeviceClass = t.ResourceV1beta1DeviceClass;
-export const ResourceV1beta1DeviceClass: ResourceType<t.ResourceV1beta1DeviceClass> = resourceType('resource.k8s.io', 'v1beta1', 'deviceclasses', 'DeviceClass', false);
-
-export type ResourceV1beta1ResourceClaim = t.ResourceV1beta1ResourceClaim;
-export const ResourceV1beta1ResourceClaim: ResourceType<t.ResourceV1beta1ResourceClaim> = resourceType('resource.k8s.io', 'v1beta1', 'resourceclaims', 'ResourceClaim', true);
-
-export type ResourceV1beta1ResourceClaimTemplate = t.ResourceV1beta1ResourceClaimTemplate;
-export const ResourceV1beta1ResourceClaimTemplate: ResourceType<t.ResourceV1beta1ResourceClaimTemplate> = resourceType('resource.k8s.io', 'v1beta1', 'resourceclaimtemplates', 'ResourceClaimTemplate', true);
-
-export type ResourceV1beta1ResourceSlice = t.ResourceV1beta1ResourceSlice;
-export const ResourceV1beta1ResourceSlice: ResourceType<t.ResourceV1beta1ResourceSlice> = resourceType('resource.k8s.io', 'v1beta1', 'resourceslices', 'ResourceSlice', false);
-
 export type ResourceV1beta2DeviceClass = t.ResourceV1beta2DeviceClass;
 export const ResourceV1beta2DeviceClass: ResourceType<t.ResourceV1beta2DeviceClass> = resourceType('resource.k8s.io', 'v1beta2', 'deviceclasses', 'DeviceClass', false);
+
+export type ResourceV1beta2DeviceTaintRule = t.ResourceV1beta2DeviceTaintRule;
+export const ResourceV1beta2DeviceTaintRule: ResourceType<t.ResourceV1beta2DeviceTaintRule> = resourceType('resource.k8s.io', 'v1beta2', 'devicetaintrules', 'DeviceTaintRule', false);
 
 export type ResourceV1beta2ResourceClaim = t.ResourceV1beta2ResourceClaim;
 export const ResourceV1beta2ResourceClaim: ResourceType<t.ResourceV1beta2ResourceClaim> = resourceType('resource.k8s.io', 'v1beta2', 'resourceclaims', 'ResourceClaim', true);
@@ -810,6 +870,15 @@ export const RoleBinding: ResourceType<t.RoleBinding> = resourceType('rbac.autho
 
 export type RuntimeClass = t.RuntimeClass;
 export const RuntimeClass: ResourceType<t.RuntimeClass> = resourceType('node.k8s.io', 'v1', 'runtimeclasses', 'RuntimeClass', false);
+
+export type SchedulingV1alpha3CompositePodGroup = t.SchedulingV1alpha3CompositePodGroup;
+export const SchedulingV1alpha3CompositePodGroup: ResourceType<t.SchedulingV1alpha3CompositePodGroup> = resourceType('scheduling.k8s.io', 'v1alpha3', 'compositepodgroups', 'CompositePodGroup', true);
+
+export type SchedulingV1alpha3PodGroup = t.SchedulingV1alpha3PodGroup;
+export const SchedulingV1alpha3PodGroup: ResourceType<t.SchedulingV1alpha3PodGroup> = resourceType('scheduling.k8s.io', 'v1alpha3', 'podgroups', 'PodGroup', true);
+
+export type SchedulingV1alpha3Workload = t.SchedulingV1alpha3Workload;
+export const SchedulingV1alpha3Workload: ResourceType<t.SchedulingV1alpha3Workload> = resourceType('scheduling.k8s.io', 'v1alpha3', 'workloads', 'Workload', true);
 
 export type Secret = t.Secret;
 export const Secret: ResourceType<t.Secret> = resourceType('', 'v1', 'secrets', 'Secret', true);
@@ -838,14 +907,14 @@ export const StatefulSet: ResourceType<t.StatefulSet> = resourceType('apps', 'v1
 export type StorageClass = t.StorageClass;
 export const StorageClass: ResourceType<t.StorageClass> = resourceType('storage.k8s.io', 'v1', 'storageclasses', 'StorageClass', false);
 
-export type StorageV1beta1VolumeAttributesClass = t.StorageV1beta1VolumeAttributesClass;
-export const StorageV1beta1VolumeAttributesClass: ResourceType<t.StorageV1beta1VolumeAttributesClass> = resourceType('storage.k8s.io', 'v1beta1', 'volumeattributesclasses', 'VolumeAttributesClass', false);
-
 export type StorageVersion = t.StorageVersion;
 export const StorageVersion: ResourceType<t.StorageVersion> = resourceType('internal.apiserver.k8s.io', 'v1alpha1', 'storageversions', 'StorageVersion', false);
 
 export type StorageVersionMigration = t.StorageVersionMigration;
-export const StorageVersionMigration: ResourceType<t.StorageVersionMigration> = resourceType('storagemigration.k8s.io', 'v1beta1', 'storageversionmigrations', 'StorageVersionMigration', false);
+export const StorageVersionMigration: ResourceType<t.StorageVersionMigration> = resourceType('storagemigration.k8s.io', 'v1', 'storageversionmigrations', 'StorageVersionMigration', false);
+
+export type StoragemigrationV1beta1StorageVersionMigration = t.StoragemigrationV1beta1StorageVersionMigration;
+export const StoragemigrationV1beta1StorageVersionMigration: ResourceType<t.StoragemigrationV1beta1StorageVersionMigration> = resourceType('storagemigration.k8s.io', 'v1beta1', 'storageversionmigrations', 'StorageVersionMigration', false);
 
 export type SubjectAccessReview = t.SubjectAccessReview;
 export const SubjectAccessReview: ResourceType<t.SubjectAccessReview> = resourceType('authorization.k8s.io', 'v1', 'subjectaccessreviews', 'SubjectAccessReview', false);
@@ -869,4 +938,4 @@ export type VolumeAttributesClass = t.VolumeAttributesClass;
 export const VolumeAttributesClass: ResourceType<t.VolumeAttributesClass> = resourceType('storage.k8s.io', 'v1', 'volumeattributesclasses', 'VolumeAttributesClass', false);
 
 export type Workload = t.Workload;
-export const Workload: ResourceType<t.Workload> = resourceType('scheduling.k8s.io', 'v1alpha2', 'workloads', 'Workload', true);
+export const Workload: ResourceType<t.Workload> = resourceType('scheduling.k8s.io', 'v1beta1', 'workloads', 'Workload', true);

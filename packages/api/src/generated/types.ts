@@ -245,7 +245,7 @@ export interface AdmissionregistrationV1beta1ParamKind {
 export interface AdmissionregistrationV1beta1ParamRef {
   name?: string | undefined;
   namespace?: string | undefined;
-  parameterNotFoundAction?: string | undefined;
+  parameterNotFoundAction: string;
   selector?: LabelSelector | undefined;
 }
 
@@ -262,6 +262,14 @@ export interface Affinity {
 
 export interface AggregationRule {
   clusterRoleSelectors?: LabelSelector[] | undefined;
+}
+
+export interface AllCompositeDisruptionMode {
+
+}
+
+export interface AllDisruptionMode {
+
 }
 
 export interface AllocatedDeviceStatus {
@@ -318,6 +326,17 @@ export interface AuditAnnotation {
   valueExpression: string;
 }
 
+export interface AuthorizationOptions {
+  handledDecisionTypes: string[];
+}
+
+export interface AuthorizationV1Condition {
+  condition?: string | undefined;
+  description?: string | undefined;
+  id: string;
+  type?: string | undefined;
+}
+
 export interface AutoscalingV1CrossVersionObjectReference {
   apiVersion?: string | undefined;
   kind: string;
@@ -341,8 +360,8 @@ export interface AutoscalingV1HorizontalPodAutoscalerSpec {
 
 export interface AutoscalingV1HorizontalPodAutoscalerStatus {
   currentCPUUtilizationPercentage?: number | undefined;
-  currentReplicas: number;
-  desiredReplicas: number;
+  currentReplicas?: number | undefined;
+  desiredReplicas?: number | undefined;
   lastScaleTime?: Time | undefined;
   observedGeneration?: number | undefined;
 }
@@ -367,21 +386,6 @@ export interface AzureFileVolumeSource {
   readOnly?: boolean | undefined;
   secretName: string;
   shareName: string;
-}
-
-export interface BasicDevice {
-  allNodes?: boolean | undefined;
-  allowMultipleAllocations?: boolean | undefined;
-  attributes?: Record<string, ResourceV1beta1DeviceAttribute> | undefined;
-  bindingConditions?: string[] | undefined;
-  bindingFailureConditions?: string[] | undefined;
-  bindsToNode?: boolean | undefined;
-  capacity?: Record<string, ResourceV1beta1DeviceCapacity> | undefined;
-  consumesCounters?: ResourceV1beta1DeviceCounterConsumption[] | undefined;
-  nodeAllocatableResourceMappings?: Record<string, ResourceV1beta1NodeAllocatableResourceMapping> | undefined;
-  nodeName?: string | undefined;
-  nodeSelector?: NodeSelector | undefined;
-  taints?: ResourceV1beta1DeviceTaint[] | undefined;
 }
 
 export interface BasicSchedulingPolicy {
@@ -432,6 +436,7 @@ export interface CSINode {
   kind?: string | undefined;
   metadata: ObjectMeta;
   spec: CSINodeSpec;
+  status?: CSINodeStatus | undefined;
 }
 
 export interface CSINodeDriver {
@@ -441,8 +446,18 @@ export interface CSINodeDriver {
   topologyKeys?: string[] | undefined;
 }
 
+export interface CSINodeDriverRegistration {
+  name: string;
+  nodeID: string;
+}
+
 export interface CSINodeSpec {
-  drivers: CSINodeDriver[];
+  driverRegistrations?: CSINodeDriverRegistration[] | undefined;
+  drivers?: CSINodeDriver[] | undefined;
+}
+
+export interface CSINodeStatus {
+  storageHealth?: StorageHealth[] | undefined;
 }
 
 export interface CSIPersistentVolumeSource {
@@ -539,7 +554,7 @@ export interface CertificateSigningRequestSpec {
   request: string;
   signerName: string;
   uid?: string | undefined;
-  usages?: string[] | undefined;
+  usages: string[];
   username?: string | undefined;
 }
 
@@ -548,16 +563,51 @@ export interface CertificateSigningRequestStatus {
   conditions?: CertificateSigningRequestCondition[] | undefined;
 }
 
-export interface CertificatesV1alpha1ClusterTrustBundle {
+export interface CertificatesV1beta1ClusterTrustBundle {
   apiVersion?: string | undefined;
   kind?: string | undefined;
   metadata: ObjectMeta;
-  spec: CertificatesV1alpha1ClusterTrustBundleSpec;
+  spec: CertificatesV1beta1ClusterTrustBundleSpec;
 }
 
-export interface CertificatesV1alpha1ClusterTrustBundleSpec {
+export interface CertificatesV1beta1ClusterTrustBundleSpec {
   signerName?: string | undefined;
   trustBundle: string;
+}
+
+export interface CertificatesV1beta1PodCertificateRequest {
+  apiVersion?: string | undefined;
+  kind?: string | undefined;
+  metadata: ObjectMeta;
+  spec: CertificatesV1beta1PodCertificateRequestSpec;
+  status?: CertificatesV1beta1PodCertificateRequestStatus | undefined;
+}
+
+export interface CertificatesV1beta1PodCertificateRequestSpec {
+  maxExpirationSeconds?: number | undefined;
+  nodeName: string;
+  nodeUID: string;
+  pkixPublicKey?: string | undefined;
+  podName: string;
+  podUID: string;
+  proofOfPossession?: string | undefined;
+  serviceAccountName: string;
+  serviceAccountUID: string;
+  signerName: string;
+  stubPKCS10Request?: string | undefined;
+  unverifiedUserAnnotations?: Record<string, string> | undefined;
+}
+
+export interface CertificatesV1beta1PodCertificateRequestStatus {
+  beginRefreshAt?: Time | undefined;
+  certificateChain?: string | undefined;
+  conditions?: Condition[] | undefined;
+  notAfter?: Time | undefined;
+  notBefore?: Time | undefined;
+}
+
+export interface CgroupOptions {
+  mountMode?: string | undefined;
 }
 
 export interface CinderPersistentVolumeSource {
@@ -607,6 +657,7 @@ export interface ClusterTrustBundleProjection {
   optional?: boolean | undefined;
   path: string;
   signerName?: string | undefined;
+  user?: number | undefined;
 }
 
 export interface ClusterTrustBundleSpec {
@@ -628,13 +679,85 @@ export interface ComponentStatus {
   metadata: ObjectMeta;
 }
 
+export interface CompositeBasicSchedulingPolicy {
+
+}
+
+export interface CompositeDisruptionMode {
+  all?: AllCompositeDisruptionMode | undefined;
+  single?: SingleCompositeDisruptionMode | undefined;
+}
+
+export interface CompositeGangSchedulingPolicy {
+  minGroupCount: number;
+}
+
+export interface CompositePodGroup {
+  apiVersion?: string | undefined;
+  kind?: string | undefined;
+  metadata: ObjectMeta;
+  spec: CompositePodGroupSpec;
+  status?: CompositePodGroupStatus | undefined;
+}
+
+export interface CompositePodGroupSchedulingConstraints {
+  topology?: TopologyConstraint[] | undefined;
+}
+
+export interface CompositePodGroupSchedulingPolicy {
+  basic?: CompositeBasicSchedulingPolicy | undefined;
+  gang?: CompositeGangSchedulingPolicy | undefined;
+}
+
+export interface CompositePodGroupSpec {
+  disruptionMode?: CompositeDisruptionMode | undefined;
+  parentCompositePodGroupName?: string | undefined;
+  preemptionPolicy?: string | undefined;
+  priority?: number | undefined;
+  priorityClassName?: string | undefined;
+  schedulingConstraints?: CompositePodGroupSchedulingConstraints | undefined;
+  schedulingPolicy: CompositePodGroupSchedulingPolicy;
+  workloadRef: WorkloadReference;
+}
+
+export interface CompositePodGroupStatus {
+  conditions?: Condition[] | undefined;
+}
+
+export interface CompositePodGroupTemplate {
+  compositePodGroupTemplates?: CompositePodGroupTemplate[] | undefined;
+  disruptionMode?: CompositeDisruptionMode | undefined;
+  name: string;
+  podGroupTemplates?: PodGroupTemplate[] | undefined;
+  preemptionPolicy?: string | undefined;
+  priority?: number | undefined;
+  priorityClassName?: string | undefined;
+  schedulingConstraints?: CompositePodGroupSchedulingConstraints | undefined;
+  schedulingPolicy: CompositePodGroupSchedulingPolicy;
+}
+
 export interface Condition {
   lastTransitionTime: Time;
-  message: string;
+  message?: string | undefined;
   observedGeneration?: number | undefined;
   reason: string;
   status: string;
   type: string;
+}
+
+export interface ConditionsAwareDecision {
+  allow?: UnconditionalDecision | undefined;
+  conditionsMap?: ConditionsMap | undefined;
+  deny?: UnconditionalDecision | undefined;
+  noOpinion?: UnconditionalDecision | undefined;
+  type: string;
+  union?: NamedConditionsAwareDecision[] | undefined;
+}
+
+export interface ConditionsMap {
+  allowConditions?: AuthorizationV1Condition[] | undefined;
+  denyConditions?: AuthorizationV1Condition[] | undefined;
+  noOpinionConditions?: AuthorizationV1Condition[] | undefined;
 }
 
 export interface ConfigMap {
@@ -673,6 +796,7 @@ export interface ConfigMapProjection {
 
 export interface ConfigMapVolumeSource {
   defaultMode?: number | undefined;
+  defaultUser?: number | undefined;
   items?: KeyToPath[] | undefined;
   name?: string | undefined;
   optional?: boolean | undefined;
@@ -683,6 +807,7 @@ export interface Container {
   command?: string[] | undefined;
   env?: EnvVar[] | undefined;
   envFrom?: EnvFromSource[] | undefined;
+  hostCgroupNamespace?: boolean | undefined;
   image?: string | undefined;
   imagePullPolicy?: string | undefined;
   lifecycle?: Lifecycle | undefined;
@@ -801,10 +926,10 @@ export interface ContainerUser {
 
 export interface ControllerRevision {
   apiVersion?: string | undefined;
-  data?: Record<string, unknown> | undefined;
+  data: Record<string, unknown>;
   kind?: string | undefined;
   metadata: ObjectMeta;
-  revision: number;
+  revision?: number | undefined;
 }
 
 export interface CoordinationV1alpha2LeaseCandidate {
@@ -829,12 +954,27 @@ export interface CoreV1ResourceClaim {
 }
 
 export interface Counter {
+  consumptionPolicy?: CapacityRequestPolicy | undefined;
   value: Quantity;
+}
+
+export interface CounterRequirement {
+  value?: Quantity | undefined;
+  valueFrom?: CounterValueFrom | undefined;
 }
 
 export interface CounterSet {
   counters: Record<string, Counter>;
   name: string;
+}
+
+export interface CounterSetConsumption {
+  counterSet: string;
+  counters: Record<string, Quantity>;
+}
+
+export interface CounterValueFrom {
+  capacityName: string;
 }
 
 export interface CronJob {
@@ -1029,12 +1169,20 @@ export interface DeploymentCondition {
   type: string;
 }
 
+export interface DeploymentSchedulingConfiguration {
+  disruptionMode?: WorkloadPodGroupDisruptionMode | undefined;
+  resourceClaims?: WorkloadPodGroupResourceClaim[] | undefined;
+  schedulingConstraints?: WorkloadPodGroupSchedulingConstraints | undefined;
+  schedulingPolicy?: WorkloadPodGroupSchedulingPolicy | undefined;
+}
+
 export interface DeploymentSpec {
   minReadySeconds?: number | undefined;
   paused?: boolean | undefined;
   progressDeadlineSeconds?: number | undefined;
   replicas?: number | undefined;
   revisionHistoryLimit?: number | undefined;
+  scheduling?: DeploymentSchedulingConfiguration | undefined;
   selector: LabelSelector;
   strategy?: DeploymentStrategy | undefined;
   template: PodTemplateSpec;
@@ -1067,7 +1215,7 @@ export interface Device {
   capacity?: Record<string, DeviceCapacity> | undefined;
   consumesCounters?: DeviceCounterConsumption[] | undefined;
   name: string;
-  nodeAllocatableResourceMappings?: Record<string, NodeAllocatableResourceMapping> | undefined;
+  nodeAllocatableResources?: Record<string, NodeAllocatableResource> | undefined;
   nodeName?: string | undefined;
   nodeSelector?: NodeSelector | undefined;
   taints?: DeviceTaint[] | undefined;
@@ -1125,6 +1273,7 @@ export interface DeviceClassConfiguration {
 export interface DeviceClassSpec {
   config?: DeviceClassConfiguration[] | undefined;
   extendedResourceName?: string | undefined;
+  extendedResourceRequest?: ExtendedResourceRequest | undefined;
   selectors?: DeviceSelector[] | undefined;
 }
 
@@ -1135,8 +1284,14 @@ export interface DeviceConstraint {
 }
 
 export interface DeviceCounterConsumption {
+  compatibilityGroups?: string[] | undefined;
   counterSet: string;
-  counters: Record<string, Counter>;
+  counters: Record<string, CounterRequirement>;
+}
+
+export interface DeviceDerivedAttribute {
+  expression: string;
+  name: string;
 }
 
 export interface DeviceRequest {
@@ -1150,11 +1305,13 @@ export interface DeviceRequestAllocationResult {
   bindingConditions?: string[] | undefined;
   bindingFailureConditions?: string[] | undefined;
   consumedCapacity?: Record<string, Quantity> | undefined;
+  consumedCounters?: CounterSetConsumption[] | undefined;
   device: string;
   driver: string;
   pool: string;
   request: string;
   shareID?: string | undefined;
+  skipNodeOperations?: string[] | undefined;
   tolerations?: DeviceToleration[] | undefined;
 }
 
@@ -1166,6 +1323,7 @@ export interface DeviceSubRequest {
   allocationMode?: string | undefined;
   capacity?: CapacityRequirements | undefined;
   count?: number | undefined;
+  derivedAttributes?: DeviceDerivedAttribute[] | undefined;
   deviceClassName: string;
   name: string;
   selectors?: DeviceSelector[] | undefined;
@@ -1189,7 +1347,7 @@ export interface DeviceTaintRule {
 
 export interface DeviceTaintRuleSpec {
   deviceSelector?: DeviceTaintSelector | undefined;
-  taint: ResourceV1beta2DeviceTaint;
+  taint: DeviceTaint;
 }
 
 export interface DeviceTaintRuleStatus {
@@ -1197,6 +1355,7 @@ export interface DeviceTaintRuleStatus {
 }
 
 export interface DeviceTaintSelector {
+  all?: boolean | undefined;
   device?: string | undefined;
   driver?: string | undefined;
   pool?: string | undefined;
@@ -1217,6 +1376,11 @@ export interface DiscoveryV1EndpointPort {
   protocol?: string | undefined;
 }
 
+export interface DisruptionMode {
+  all?: AllDisruptionMode | undefined;
+  single?: SingleDisruptionMode | undefined;
+}
+
 export interface DownwardAPIProjection {
   items?: DownwardAPIVolumeFile[] | undefined;
 }
@@ -1226,15 +1390,18 @@ export interface DownwardAPIVolumeFile {
   mode?: number | undefined;
   path: string;
   resourceFieldRef?: ResourceFieldSelector | undefined;
+  user?: number | undefined;
 }
 
 export interface DownwardAPIVolumeSource {
   defaultMode?: number | undefined;
+  defaultUser?: number | undefined;
   items?: DownwardAPIVolumeFile[] | undefined;
 }
 
 export interface EmptyDirVolumeSource {
   medium?: string | undefined;
+  mode?: number | undefined;
   sizeLimit?: Quantity | undefined;
 }
 
@@ -1321,6 +1488,7 @@ export interface EphemeralContainer {
   command?: string[] | undefined;
   env?: EnvVar[] | undefined;
   envFrom?: EnvFromSource[] | undefined;
+  hostCgroupNamespace?: boolean | undefined;
   image?: string | undefined;
   imagePullPolicy?: string | undefined;
   lifecycle?: Lifecycle | undefined;
@@ -1346,7 +1514,7 @@ export interface EphemeralContainer {
 }
 
 export interface EphemeralVolumeSource {
-  volumeClaimTemplate?: PersistentVolumeClaimTemplate | undefined;
+  volumeClaimTemplate: PersistentVolumeClaimTemplate;
 }
 
 export interface Event {
@@ -1380,7 +1548,7 @@ export interface EventSource {
 }
 
 export interface EventsV1Event {
-  action?: string | undefined;
+  action: string;
   apiVersion?: string | undefined;
   deprecatedCount?: number | undefined;
   deprecatedFirstTimestamp?: Time | undefined;
@@ -1390,13 +1558,13 @@ export interface EventsV1Event {
   kind?: string | undefined;
   metadata: ObjectMeta;
   note?: string | undefined;
-  reason?: string | undefined;
+  reason: string;
   regarding?: ObjectReference | undefined;
   related?: ObjectReference | undefined;
-  reportingController?: string | undefined;
-  reportingInstance?: string | undefined;
+  reportingController: string;
+  reportingInstance: string;
   series?: EventsV1EventSeries | undefined;
-  type?: string | undefined;
+  type: string;
 }
 
 export interface EventsV1EventSeries {
@@ -1411,11 +1579,66 @@ export interface Eviction {
   metadata?: NewMeta | undefined;
 }
 
+export interface EvictionPodReference {
+  name: string;
+  uid: string;
+}
+
+export interface EvictionRequest {
+  apiVersion?: string | undefined;
+  kind?: string | undefined;
+  metadata: ObjectMeta;
+  spec: EvictionRequestSpec;
+  status?: EvictionRequestStatus | undefined;
+}
+
+export interface EvictionRequestPodReference {
+  name: string;
+  uid: string;
+}
+
+export interface EvictionRequestSpec {
+  intent: string;
+  requester: string;
+  target: EvictionRequestTarget;
+}
+
+export interface EvictionRequestStatus {
+  conditions?: Condition[] | undefined;
+  observedGeneration?: number | undefined;
+}
+
+export interface EvictionRequestTarget {
+  pod?: EvictionRequestPodReference | undefined;
+}
+
+export interface EvictionResponder {
+  name: string;
+  priority: number;
+}
+
+export interface EvictionSpec {
+  target: EvictionTarget;
+}
+
+export interface EvictionStatus {
+  conditions?: Condition[] | undefined;
+  observedGeneration?: number | undefined;
+  requesters?: Requester[] | undefined;
+  responders?: ResponderStatus[] | undefined;
+  targetResponders?: TargetResponder[] | undefined;
+}
+
+export interface EvictionTarget {
+  pod?: EvictionPodReference | undefined;
+}
+
 export interface ExactDeviceRequest {
   adminAccess?: boolean | undefined;
   allocationMode?: string | undefined;
   capacity?: CapacityRequirements | undefined;
   count?: number | undefined;
+  derivedAttributes?: DeviceDerivedAttribute[] | undefined;
   deviceClassName: string;
   selectors?: DeviceSelector[] | undefined;
   tolerations?: DeviceToleration[] | undefined;
@@ -1435,6 +1658,10 @@ export interface ExpressionWarning {
   warning: string;
 }
 
+export interface ExtendedResourceRequest {
+  capacity?: CapacityRequirements | undefined;
+}
+
 export interface ExternalDocumentation {
   description?: string | undefined;
   url?: string | undefined;
@@ -1448,6 +1675,12 @@ export interface ExternalMetricSource {
 export interface ExternalMetricStatus {
   current: MetricValueStatus;
   metric: MetricIdentifier;
+}
+
+export interface ExtraNodeAllocatableResource {
+  containerName: string;
+  limits: Record<string, Quantity>;
+  requests?: Record<string, Quantity> | undefined;
 }
 
 export interface FCVolumeSource {
@@ -1514,7 +1747,7 @@ export interface FlowSchemaCondition {
   message?: string | undefined;
   reason?: string | undefined;
   status?: string | undefined;
-  type?: string | undefined;
+  type: string;
 }
 
 export interface FlowSchemaSpec {
@@ -1551,6 +1784,7 @@ export interface GCEPersistentDiskVolumeSource {
 }
 
 export interface GRPCAction {
+  mode?: string | undefined;
   port: number;
   service?: string | undefined;
 }
@@ -1610,6 +1844,7 @@ export interface HTTPGetAction {
   httpHeaders?: HTTPHeader[] | undefined;
   path?: string | undefined;
   port: IntOrString;
+  protocol?: string | undefined;
   scheme?: string | undefined;
 }
 
@@ -1644,6 +1879,7 @@ export interface HorizontalPodAutoscalerBehavior {
 export interface HorizontalPodAutoscalerCondition {
   lastTransitionTime?: Time | undefined;
   message?: string | undefined;
+  observedGeneration?: number | undefined;
   reason?: string | undefined;
   status: string;
   type: string;
@@ -1661,7 +1897,7 @@ export interface HorizontalPodAutoscalerStatus {
   conditions?: HorizontalPodAutoscalerCondition[] | undefined;
   currentMetrics?: MetricStatus[] | undefined;
   currentReplicas?: number | undefined;
-  desiredReplicas: number;
+  desiredReplicas?: number | undefined;
   lastScaleTime?: Time | undefined;
   observedGeneration?: number | undefined;
 }
@@ -1703,7 +1939,7 @@ export interface ISCSIPersistentVolumeSource {
   initiatorName?: string | undefined;
   iqn: string;
   iscsiInterface?: string | undefined;
-  lun: number;
+  lun?: number | undefined;
   portals?: string[] | undefined;
   readOnly?: boolean | undefined;
   secretRef?: SecretReference | undefined;
@@ -1717,7 +1953,7 @@ export interface ISCSIVolumeSource {
   initiatorName?: string | undefined;
   iqn: string;
   iscsiInterface?: string | undefined;
-  lun: number;
+  lun?: number | undefined;
   portals?: string[] | undefined;
   readOnly?: boolean | undefined;
   secretRef?: LocalObjectReference | undefined;
@@ -1778,7 +2014,7 @@ export interface IngressClassParametersReference {
 }
 
 export interface IngressClassSpec {
-  controller?: string | undefined;
+  controller: string;
   parameters?: IngressClassParametersReference | undefined;
 }
 
@@ -1794,8 +2030,8 @@ export interface IngressLoadBalancerStatus {
 
 export interface IngressPortStatus {
   error?: string | undefined;
-  port: number;
-  protocol: string;
+  port?: number | undefined;
+  protocol?: string | undefined;
 }
 
 export interface IngressRule {
@@ -1892,6 +2128,13 @@ export interface JobCondition {
   type: string;
 }
 
+export interface JobSchedulingConfiguration {
+  disruptionMode?: WorkloadPodGroupDisruptionMode | undefined;
+  resourceClaims?: WorkloadPodGroupResourceClaim[] | undefined;
+  schedulingConstraints?: WorkloadPodGroupSchedulingConstraints | undefined;
+  schedulingPolicy?: WorkloadPodGroupSchedulingPolicy | undefined;
+}
+
 export interface JobSpec {
   activeDeadlineSeconds?: number | undefined;
   backoffLimit?: number | undefined;
@@ -1904,6 +2147,7 @@ export interface JobSpec {
   parallelism?: number | undefined;
   podFailurePolicy?: PodFailurePolicy | undefined;
   podReplacementPolicy?: string | undefined;
+  scheduling?: JobSchedulingConfiguration | undefined;
   selector?: LabelSelector | undefined;
   successPolicy?: SuccessPolicy | undefined;
   suspend?: boolean | undefined;
@@ -1934,6 +2178,7 @@ export interface KeyToPath {
   key: string;
   mode?: number | undefined;
   path: string;
+  user?: number | undefined;
 }
 
 export interface LabelSelector {
@@ -1998,6 +2243,14 @@ export interface LifecycleHandler {
   tcpSocket?: TCPSocketAction | undefined;
 }
 
+export interface LifecycleV1alpha1Eviction {
+  apiVersion?: string | undefined;
+  kind?: string | undefined;
+  metadata: ObjectMeta;
+  spec: EvictionSpec;
+  status?: EvictionStatus | undefined;
+}
+
 export interface LimitRange {
   apiVersion?: string | undefined;
   kind?: string | undefined;
@@ -2026,7 +2279,7 @@ export interface LimitResponse {
 export interface LimitedPriorityLevelConfiguration {
   borrowingLimitPercent?: number | undefined;
   lendablePercent?: number | undefined;
-  limitResponse?: LimitResponse | undefined;
+  limitResponse: LimitResponse;
   nominalConcurrencyShares?: number | undefined;
 }
 
@@ -2132,7 +2385,7 @@ export interface MetricValueStatus {
 }
 
 export interface ModifyVolumeStatus {
-  status: string;
+  status?: string | undefined;
   targetVolumeAttributesClassName?: string | undefined;
 }
 
@@ -2198,6 +2451,11 @@ export interface NFSVolumeSource {
   path: string;
   readOnly?: boolean | undefined;
   server: string;
+}
+
+export interface NamedConditionsAwareDecision {
+  authorizerName: string;
+  decision: ConditionsAwareDecision;
 }
 
 export interface NamedRuleWithOperations {
@@ -2276,40 +2534,6 @@ export interface NetworkPolicySpec {
   policyTypes?: string[] | undefined;
 }
 
-export interface NetworkingV1beta1IPAddress {
-  apiVersion?: string | undefined;
-  kind?: string | undefined;
-  metadata: ObjectMeta;
-  spec: NetworkingV1beta1IPAddressSpec;
-}
-
-export interface NetworkingV1beta1IPAddressSpec {
-  parentRef: NetworkingV1beta1ParentReference;
-}
-
-export interface NetworkingV1beta1ParentReference {
-  group?: string | undefined;
-  name: string;
-  namespace?: string | undefined;
-  resource: string;
-}
-
-export interface NetworkingV1beta1ServiceCIDR {
-  apiVersion?: string | undefined;
-  kind?: string | undefined;
-  metadata: ObjectMeta;
-  spec: NetworkingV1beta1ServiceCIDRSpec;
-  status?: NetworkingV1beta1ServiceCIDRStatus | undefined;
-}
-
-export interface NetworkingV1beta1ServiceCIDRSpec {
-  cidrs?: string[] | undefined;
-}
-
-export interface NetworkingV1beta1ServiceCIDRStatus {
-  conditions?: Condition[] | undefined;
-}
-
 export interface Node {
   apiVersion?: string | undefined;
   kind?: string | undefined;
@@ -2328,15 +2552,20 @@ export interface NodeAffinity {
   requiredDuringSchedulingIgnoredDuringExecution?: NodeSelector | undefined;
 }
 
-export interface NodeAllocatableResourceClaimStatus {
-  containers?: string[] | undefined;
-  resourceClaimName: string;
-  resources: Record<string, Quantity>;
+export interface NodeAllocatableMapping {
+  capacityKey?: string | undefined;
+  capacityMultiplier?: Quantity | undefined;
+  deviceMultiplier?: Quantity | undefined;
 }
 
-export interface NodeAllocatableResourceMapping {
-  allocationMultiplier?: Quantity | undefined;
-  capacityKey?: string | undefined;
+export interface NodeAllocatableOverhead {
+  perContainer?: Quantity | undefined;
+  perPod?: Quantity | undefined;
+}
+
+export interface NodeAllocatableResource {
+  mapping?: NodeAllocatableMapping | undefined;
+  overhead?: NodeAllocatableOverhead | undefined;
 }
 
 export interface NodeCondition {
@@ -2367,12 +2596,17 @@ export interface NodeFeatures {
   supplementalGroupsPolicy?: boolean | undefined;
 }
 
+export interface NodePodPreemptionPolicy {
+  disableResizePreemption?: string[] | undefined;
+}
+
 export interface NodeRuntimeHandler {
   features?: NodeRuntimeHandlerFeatures | undefined;
   name?: string | undefined;
 }
 
 export interface NodeRuntimeHandlerFeatures {
+  cgroupNamespaces?: boolean | undefined;
   recursiveReadOnlyMounts?: boolean | undefined;
   userNamespaces?: boolean | undefined;
 }
@@ -2397,6 +2631,7 @@ export interface NodeSpec {
   externalID?: string | undefined;
   podCIDR?: string | undefined;
   podCIDRs?: string[] | undefined;
+  podPreemptionPolicy?: NodePodPreemptionPolicy | undefined;
   providerID?: string | undefined;
   taints?: Taint[] | undefined;
   unschedulable?: boolean | undefined;
@@ -2433,6 +2668,7 @@ export interface NodeSystemInfo {
   machineID: string;
   operatingSystem: string;
   osImage: string;
+  runningInUserNamespace?: boolean | undefined;
   swap?: NodeSwapStatus | undefined;
   systemUUID: string;
 }
@@ -2449,7 +2685,7 @@ export interface NonResourcePolicyRule {
 
 export interface NonResourceRule {
   nonResourceURLs?: string[] | undefined;
-  verbs: string[];
+  verbs?: string[] | undefined;
 }
 
 export interface ObjectFieldSelector {
@@ -2523,7 +2759,7 @@ export interface ParamKind {
 export interface ParamRef {
   name?: string | undefined;
   namespace?: string | undefined;
-  parameterNotFoundAction?: string | undefined;
+  parameterNotFoundAction: string;
   selector?: LabelSelector | undefined;
 }
 
@@ -2532,6 +2768,13 @@ export interface ParentReference {
   name: string;
   namespace?: string | undefined;
   resource: string;
+}
+
+export interface PartitionTypeStatus {
+  allocatable: number;
+  attribute: string;
+  total: number;
+  type: string;
 }
 
 export interface PersistentVolume {
@@ -2578,6 +2821,7 @@ export interface PersistentVolumeClaimStatus {
   capacity?: Record<string, Quantity> | undefined;
   conditions?: PersistentVolumeClaimCondition[] | undefined;
   currentVolumeAttributesClassName?: string | undefined;
+  healthStatus?: VolumeHealthStatus | undefined;
   modifyVolumeStatus?: ModifyVolumeStatus | undefined;
   phase?: string | undefined;
 }
@@ -2672,6 +2916,7 @@ export interface PodCertificateProjection {
   keyType: string;
   maxExpirationSeconds?: number | undefined;
   signerName: string;
+  user?: number | undefined;
   userAnnotations?: Record<string, string> | undefined;
 }
 
@@ -2687,10 +2932,8 @@ export interface PodCertificateRequestSpec {
   maxExpirationSeconds?: number | undefined;
   nodeName: string;
   nodeUID: string;
-  pkixPublicKey?: string | undefined;
   podName: string;
   podUID: string;
-  proofOfPossession?: string | undefined;
   serviceAccountName: string;
   serviceAccountUID: string;
   signerName: string;
@@ -2758,7 +3001,7 @@ export interface PodExtendedResourceClaimStatus {
 }
 
 export interface PodFailurePolicy {
-  rules: PodFailurePolicyRule[];
+  rules?: PodFailurePolicyRule[] | undefined;
 }
 
 export interface PodFailurePolicyOnExitCodesRequirement {
@@ -2774,6 +3017,7 @@ export interface PodFailurePolicyOnPodConditionsPattern {
 
 export interface PodFailurePolicyRule {
   action: string;
+  name?: string | undefined;
   onExitCodes?: PodFailurePolicyOnExitCodesRequirement | undefined;
   onPodConditions?: PodFailurePolicyOnPodConditionsPattern[] | undefined;
 }
@@ -2807,13 +3051,15 @@ export interface PodGroupSchedulingPolicy {
 }
 
 export interface PodGroupSpec {
-  disruptionMode?: string | undefined;
-  podGroupTemplateRef?: PodGroupTemplateReference | undefined;
+  disruptionMode?: DisruptionMode | undefined;
+  parentCompositePodGroupName?: string | undefined;
+  preemptionPolicy?: string | undefined;
   priority?: number | undefined;
   priorityClassName?: string | undefined;
   resourceClaims?: PodGroupResourceClaim[] | undefined;
   schedulingConstraints?: PodGroupSchedulingConstraints | undefined;
   schedulingPolicy: PodGroupSchedulingPolicy;
+  workloadRef?: WorkloadReference | undefined;
 }
 
 export interface PodGroupStatus {
@@ -2822,17 +3068,14 @@ export interface PodGroupStatus {
 }
 
 export interface PodGroupTemplate {
-  disruptionMode?: string | undefined;
+  disruptionMode?: DisruptionMode | undefined;
   name: string;
+  preemptionPolicy?: string | undefined;
   priority?: number | undefined;
   priorityClassName?: string | undefined;
   resourceClaims?: PodGroupResourceClaim[] | undefined;
   schedulingConstraints?: PodGroupSchedulingConstraints | undefined;
   schedulingPolicy: PodGroupSchedulingPolicy;
-}
-
-export interface PodGroupTemplateReference {
-  workload?: WorkloadPodGroupTemplateReference | undefined;
 }
 
 export interface PodIP {
@@ -2891,6 +3134,7 @@ export interface PodSpec {
   dnsPolicy?: string | undefined;
   enableServiceLinks?: boolean | undefined;
   ephemeralContainers?: EphemeralContainer[] | undefined;
+  evictionResponders?: EvictionResponder[] | undefined;
   hostAliases?: HostAlias[] | undefined;
   hostIPC?: boolean | undefined;
   hostNetwork?: boolean | undefined;
@@ -2904,6 +3148,7 @@ export interface PodSpec {
   nodeSelector?: Record<string, string> | undefined;
   os?: PodOS | undefined;
   overhead?: Record<string, Quantity> | undefined;
+  podNetwork?: string | undefined;
   preemptionPolicy?: string | undefined;
   priority?: number | undefined;
   priorityClassName?: string | undefined;
@@ -2933,11 +3178,11 @@ export interface PodStatus {
   containerStatuses?: ContainerStatus[] | undefined;
   ephemeralContainerStatuses?: ContainerStatus[] | undefined;
   extendedResourceClaimStatus?: PodExtendedResourceClaimStatus | undefined;
+  extraNodeAllocatableResources?: ExtraNodeAllocatableResource[] | undefined;
   hostIP?: string | undefined;
   hostIPs?: HostIP[] | undefined;
   initContainerStatuses?: ContainerStatus[] | undefined;
   message?: string | undefined;
-  nodeAllocatableResourceClaimStatuses?: NodeAllocatableResourceClaimStatus[] | undefined;
   nominatedNodeName?: string | undefined;
   observedGeneration?: number | undefined;
   phase?: string | undefined;
@@ -2949,6 +3194,7 @@ export interface PodStatus {
   resourceClaimStatuses?: PodResourceClaimStatus[] | undefined;
   resources?: ResourceRequirements | undefined;
   startTime?: Time | undefined;
+  volumeStatuses?: PodVolumeStatus[] | undefined;
 }
 
 export interface PodTemplate {
@@ -2961,6 +3207,12 @@ export interface PodTemplate {
 export interface PodTemplateSpec {
   metadata?: NewMeta | undefined;
   spec: PodSpec;
+}
+
+export interface PodVolumeStatus {
+  healthStatus?: VolumeHealthStatus | undefined;
+  hostPhase?: string | undefined;
+  name: string;
 }
 
 export interface PodsMetricSource {
@@ -2993,8 +3245,10 @@ export interface PoolStatus {
   driver: string;
   generation: number;
   nodeName?: string | undefined;
+  partitionSummary?: PartitionTypeStatus[] | undefined;
   poolName: string;
   resourceSliceCount?: number | undefined;
+  shareableSummary?: ShareableSummaryStatus | undefined;
   totalDevices?: number | undefined;
   unavailableDevices?: number | undefined;
   validationError?: string | undefined;
@@ -3045,7 +3299,7 @@ export interface PriorityLevelConfigurationCondition {
   message?: string | undefined;
   reason?: string | undefined;
   status?: string | undefined;
-  type?: string | undefined;
+  type: string;
 }
 
 export interface PriorityLevelConfigurationReference {
@@ -3077,6 +3331,7 @@ export interface Probe {
 
 export interface ProjectedVolumeSource {
   defaultMode?: number | undefined;
+  defaultUser?: number | undefined;
   sources?: VolumeProjection[] | undefined;
 }
 
@@ -3182,6 +3437,11 @@ export interface ReplicationControllerStatus {
   replicas: number;
 }
 
+export interface Requester {
+  intent: string;
+  name: string;
+}
+
 export interface ResourceAttributes {
   fieldSelector?: FieldSelectorAttributes | undefined;
   group?: string | undefined;
@@ -3276,6 +3536,7 @@ export interface ResourcePoolStatusRequest {
 }
 
 export interface ResourcePoolStatusRequestSpec {
+  defaultPartitionTypeAttribute?: string | undefined;
   driver: string;
   limit?: number | undefined;
   poolName?: string | undefined;
@@ -3316,7 +3577,7 @@ export interface ResourceRule {
   apiGroups?: string[] | undefined;
   resourceNames?: string[] | undefined;
   resources?: string[] | undefined;
-  verbs: string[];
+  verbs?: string[] | undefined;
 }
 
 export interface ResourceSlice {
@@ -3332,9 +3593,11 @@ export interface ResourceSliceSpec {
   driver: string;
   nodeName?: string | undefined;
   nodeSelector?: NodeSelector | undefined;
+  partitionTypeAttribute?: string | undefined;
   perDeviceNodeSelection?: boolean | undefined;
   pool: ResourcePool;
   sharedCounters?: CounterSet[] | undefined;
+  skipNodeOperations?: string[] | undefined;
 }
 
 export interface ResourceStatus {
@@ -3367,256 +3630,10 @@ export interface ResourceV1alpha3DeviceTaintRuleStatus {
 }
 
 export interface ResourceV1alpha3DeviceTaintSelector {
+  all?: boolean | undefined;
   device?: string | undefined;
   driver?: string | undefined;
   pool?: string | undefined;
-}
-
-export interface ResourceV1beta1AllocatedDeviceStatus {
-  conditions?: Condition[] | undefined;
-  data?: Record<string, unknown> | undefined;
-  device: string;
-  driver: string;
-  networkData?: ResourceV1beta1NetworkDeviceData | undefined;
-  pool: string;
-  shareID?: string | undefined;
-}
-
-export interface ResourceV1beta1AllocationResult {
-  allocationTimestamp?: Time | undefined;
-  devices?: ResourceV1beta1DeviceAllocationResult | undefined;
-  nodeSelector?: NodeSelector | undefined;
-}
-
-export interface ResourceV1beta1CELDeviceSelector {
-  expression: string;
-}
-
-export interface ResourceV1beta1CapacityRequestPolicy {
-  default?: Quantity | undefined;
-  validRange?: ResourceV1beta1CapacityRequestPolicyRange | undefined;
-  validValues?: Quantity[] | undefined;
-}
-
-export interface ResourceV1beta1CapacityRequestPolicyRange {
-  max?: Quantity | undefined;
-  min: Quantity;
-  step?: Quantity | undefined;
-}
-
-export interface ResourceV1beta1CapacityRequirements {
-  requests?: Record<string, Quantity> | undefined;
-}
-
-export interface ResourceV1beta1Counter {
-  value: Quantity;
-}
-
-export interface ResourceV1beta1CounterSet {
-  counters: Record<string, ResourceV1beta1Counter>;
-  name: string;
-}
-
-export interface ResourceV1beta1Device {
-  basic?: BasicDevice | undefined;
-  name: string;
-}
-
-export interface ResourceV1beta1DeviceAllocationConfiguration {
-  opaque?: ResourceV1beta1OpaqueDeviceConfiguration | undefined;
-  requests?: string[] | undefined;
-  source: string;
-}
-
-export interface ResourceV1beta1DeviceAllocationResult {
-  config?: ResourceV1beta1DeviceAllocationConfiguration[] | undefined;
-  results?: ResourceV1beta1DeviceRequestAllocationResult[] | undefined;
-}
-
-export interface ResourceV1beta1DeviceAttribute {
-  bool?: boolean | undefined;
-  bools?: boolean[] | undefined;
-  int?: number | undefined;
-  ints?: number[] | undefined;
-  string?: string | undefined;
-  strings?: string[] | undefined;
-  version?: string | undefined;
-  versions?: string[] | undefined;
-}
-
-export interface ResourceV1beta1DeviceCapacity {
-  requestPolicy?: ResourceV1beta1CapacityRequestPolicy | undefined;
-  value: Quantity;
-}
-
-export interface ResourceV1beta1DeviceClaim {
-  config?: ResourceV1beta1DeviceClaimConfiguration[] | undefined;
-  constraints?: ResourceV1beta1DeviceConstraint[] | undefined;
-  requests?: ResourceV1beta1DeviceRequest[] | undefined;
-}
-
-export interface ResourceV1beta1DeviceClaimConfiguration {
-  opaque?: ResourceV1beta1OpaqueDeviceConfiguration | undefined;
-  requests?: string[] | undefined;
-}
-
-export interface ResourceV1beta1DeviceClass {
-  apiVersion?: string | undefined;
-  kind?: string | undefined;
-  metadata: ObjectMeta;
-  spec: ResourceV1beta1DeviceClassSpec;
-}
-
-export interface ResourceV1beta1DeviceClassConfiguration {
-  opaque?: ResourceV1beta1OpaqueDeviceConfiguration | undefined;
-}
-
-export interface ResourceV1beta1DeviceClassSpec {
-  config?: ResourceV1beta1DeviceClassConfiguration[] | undefined;
-  extendedResourceName?: string | undefined;
-  selectors?: ResourceV1beta1DeviceSelector[] | undefined;
-}
-
-export interface ResourceV1beta1DeviceConstraint {
-  distinctAttribute?: string | undefined;
-  matchAttribute?: string | undefined;
-  requests?: string[] | undefined;
-}
-
-export interface ResourceV1beta1DeviceCounterConsumption {
-  counterSet: string;
-  counters: Record<string, ResourceV1beta1Counter>;
-}
-
-export interface ResourceV1beta1DeviceRequest {
-  adminAccess?: boolean | undefined;
-  allocationMode?: string | undefined;
-  capacity?: ResourceV1beta1CapacityRequirements | undefined;
-  count?: number | undefined;
-  deviceClassName?: string | undefined;
-  firstAvailable?: ResourceV1beta1DeviceSubRequest[] | undefined;
-  name: string;
-  selectors?: ResourceV1beta1DeviceSelector[] | undefined;
-  tolerations?: ResourceV1beta1DeviceToleration[] | undefined;
-}
-
-export interface ResourceV1beta1DeviceRequestAllocationResult {
-  adminAccess?: boolean | undefined;
-  bindingConditions?: string[] | undefined;
-  bindingFailureConditions?: string[] | undefined;
-  consumedCapacity?: Record<string, Quantity> | undefined;
-  device: string;
-  driver: string;
-  pool: string;
-  request: string;
-  shareID?: string | undefined;
-  tolerations?: ResourceV1beta1DeviceToleration[] | undefined;
-}
-
-export interface ResourceV1beta1DeviceSelector {
-  cel?: ResourceV1beta1CELDeviceSelector | undefined;
-}
-
-export interface ResourceV1beta1DeviceSubRequest {
-  allocationMode?: string | undefined;
-  capacity?: ResourceV1beta1CapacityRequirements | undefined;
-  count?: number | undefined;
-  deviceClassName: string;
-  name: string;
-  selectors?: ResourceV1beta1DeviceSelector[] | undefined;
-  tolerations?: ResourceV1beta1DeviceToleration[] | undefined;
-}
-
-export interface ResourceV1beta1DeviceTaint {
-  effect: string;
-  key: string;
-  timeAdded?: Time | undefined;
-  value?: string | undefined;
-}
-
-export interface ResourceV1beta1DeviceToleration {
-  effect?: string | undefined;
-  key?: string | undefined;
-  operator?: string | undefined;
-  tolerationSeconds?: number | undefined;
-  value?: string | undefined;
-}
-
-export interface ResourceV1beta1NetworkDeviceData {
-  hardwareAddress?: string | undefined;
-  interfaceName?: string | undefined;
-  ips?: string[] | undefined;
-}
-
-export interface ResourceV1beta1NodeAllocatableResourceMapping {
-  allocationMultiplier?: Quantity | undefined;
-  capacityKey?: string | undefined;
-}
-
-export interface ResourceV1beta1OpaqueDeviceConfiguration {
-  driver: string;
-  parameters: Record<string, unknown>;
-}
-
-export interface ResourceV1beta1ResourceClaim {
-  apiVersion?: string | undefined;
-  kind?: string | undefined;
-  metadata: ObjectMeta;
-  spec: ResourceV1beta1ResourceClaimSpec;
-  status?: ResourceV1beta1ResourceClaimStatus | undefined;
-}
-
-export interface ResourceV1beta1ResourceClaimConsumerReference {
-  apiGroup?: string | undefined;
-  name: string;
-  resource: string;
-  uid: string;
-}
-
-export interface ResourceV1beta1ResourceClaimSpec {
-  devices?: ResourceV1beta1DeviceClaim | undefined;
-}
-
-export interface ResourceV1beta1ResourceClaimStatus {
-  allocation?: ResourceV1beta1AllocationResult | undefined;
-  devices?: ResourceV1beta1AllocatedDeviceStatus[] | undefined;
-  reservedFor?: ResourceV1beta1ResourceClaimConsumerReference[] | undefined;
-}
-
-export interface ResourceV1beta1ResourceClaimTemplate {
-  apiVersion?: string | undefined;
-  kind?: string | undefined;
-  metadata: ObjectMeta;
-  spec: ResourceV1beta1ResourceClaimTemplateSpec;
-}
-
-export interface ResourceV1beta1ResourceClaimTemplateSpec {
-  metadata?: NewMeta | undefined;
-  spec: ResourceV1beta1ResourceClaimSpec;
-}
-
-export interface ResourceV1beta1ResourcePool {
-  generation: number;
-  name: string;
-  resourceSliceCount: number;
-}
-
-export interface ResourceV1beta1ResourceSlice {
-  apiVersion?: string | undefined;
-  kind?: string | undefined;
-  metadata: ObjectMeta;
-  spec: ResourceV1beta1ResourceSliceSpec;
-}
-
-export interface ResourceV1beta1ResourceSliceSpec {
-  allNodes?: boolean | undefined;
-  devices?: ResourceV1beta1Device[] | undefined;
-  driver: string;
-  nodeName?: string | undefined;
-  nodeSelector?: NodeSelector | undefined;
-  perDeviceNodeSelection?: boolean | undefined;
-  pool: ResourceV1beta1ResourcePool;
-  sharedCounters?: ResourceV1beta1CounterSet[] | undefined;
 }
 
 export interface ResourceV1beta2AllocatedDeviceStatus {
@@ -3656,12 +3673,27 @@ export interface ResourceV1beta2CapacityRequirements {
 }
 
 export interface ResourceV1beta2Counter {
+  consumptionPolicy?: ResourceV1beta2CapacityRequestPolicy | undefined;
   value: Quantity;
+}
+
+export interface ResourceV1beta2CounterRequirement {
+  value?: Quantity | undefined;
+  valueFrom?: ResourceV1beta2CounterValueFrom | undefined;
 }
 
 export interface ResourceV1beta2CounterSet {
   counters: Record<string, ResourceV1beta2Counter>;
   name: string;
+}
+
+export interface ResourceV1beta2CounterSetConsumption {
+  counterSet: string;
+  counters: Record<string, Quantity>;
+}
+
+export interface ResourceV1beta2CounterValueFrom {
+  capacityName: string;
 }
 
 export interface ResourceV1beta2Device {
@@ -3674,7 +3706,7 @@ export interface ResourceV1beta2Device {
   capacity?: Record<string, ResourceV1beta2DeviceCapacity> | undefined;
   consumesCounters?: ResourceV1beta2DeviceCounterConsumption[] | undefined;
   name: string;
-  nodeAllocatableResourceMappings?: Record<string, ResourceV1beta2NodeAllocatableResourceMapping> | undefined;
+  nodeAllocatableResources?: Record<string, ResourceV1beta2NodeAllocatableResource> | undefined;
   nodeName?: string | undefined;
   nodeSelector?: NodeSelector | undefined;
   taints?: ResourceV1beta2DeviceTaint[] | undefined;
@@ -3732,6 +3764,7 @@ export interface ResourceV1beta2DeviceClassConfiguration {
 export interface ResourceV1beta2DeviceClassSpec {
   config?: ResourceV1beta2DeviceClassConfiguration[] | undefined;
   extendedResourceName?: string | undefined;
+  extendedResourceRequest?: ResourceV1beta2ExtendedResourceRequest | undefined;
   selectors?: ResourceV1beta2DeviceSelector[] | undefined;
 }
 
@@ -3742,8 +3775,14 @@ export interface ResourceV1beta2DeviceConstraint {
 }
 
 export interface ResourceV1beta2DeviceCounterConsumption {
+  compatibilityGroups?: string[] | undefined;
   counterSet: string;
-  counters: Record<string, ResourceV1beta2Counter>;
+  counters: Record<string, ResourceV1beta2CounterRequirement>;
+}
+
+export interface ResourceV1beta2DeviceDerivedAttribute {
+  expression: string;
+  name: string;
 }
 
 export interface ResourceV1beta2DeviceRequest {
@@ -3757,11 +3796,13 @@ export interface ResourceV1beta2DeviceRequestAllocationResult {
   bindingConditions?: string[] | undefined;
   bindingFailureConditions?: string[] | undefined;
   consumedCapacity?: Record<string, Quantity> | undefined;
+  consumedCounters?: ResourceV1beta2CounterSetConsumption[] | undefined;
   device: string;
   driver: string;
   pool: string;
   request: string;
   shareID?: string | undefined;
+  skipNodeOperations?: string[] | undefined;
   tolerations?: ResourceV1beta2DeviceToleration[] | undefined;
 }
 
@@ -3773,6 +3814,7 @@ export interface ResourceV1beta2DeviceSubRequest {
   allocationMode?: string | undefined;
   capacity?: ResourceV1beta2CapacityRequirements | undefined;
   count?: number | undefined;
+  derivedAttributes?: ResourceV1beta2DeviceDerivedAttribute[] | undefined;
   deviceClassName: string;
   name: string;
   selectors?: ResourceV1beta2DeviceSelector[] | undefined;
@@ -3784,6 +3826,30 @@ export interface ResourceV1beta2DeviceTaint {
   key: string;
   timeAdded?: Time | undefined;
   value?: string | undefined;
+}
+
+export interface ResourceV1beta2DeviceTaintRule {
+  apiVersion?: string | undefined;
+  kind?: string | undefined;
+  metadata: ObjectMeta;
+  spec: ResourceV1beta2DeviceTaintRuleSpec;
+  status?: ResourceV1beta2DeviceTaintRuleStatus | undefined;
+}
+
+export interface ResourceV1beta2DeviceTaintRuleSpec {
+  deviceSelector?: ResourceV1beta2DeviceTaintSelector | undefined;
+  taint: ResourceV1beta2DeviceTaint;
+}
+
+export interface ResourceV1beta2DeviceTaintRuleStatus {
+  conditions?: Condition[] | undefined;
+}
+
+export interface ResourceV1beta2DeviceTaintSelector {
+  all?: boolean | undefined;
+  device?: string | undefined;
+  driver?: string | undefined;
+  pool?: string | undefined;
 }
 
 export interface ResourceV1beta2DeviceToleration {
@@ -3799,9 +3865,14 @@ export interface ResourceV1beta2ExactDeviceRequest {
   allocationMode?: string | undefined;
   capacity?: ResourceV1beta2CapacityRequirements | undefined;
   count?: number | undefined;
+  derivedAttributes?: ResourceV1beta2DeviceDerivedAttribute[] | undefined;
   deviceClassName: string;
   selectors?: ResourceV1beta2DeviceSelector[] | undefined;
   tolerations?: ResourceV1beta2DeviceToleration[] | undefined;
+}
+
+export interface ResourceV1beta2ExtendedResourceRequest {
+  capacity?: ResourceV1beta2CapacityRequirements | undefined;
 }
 
 export interface ResourceV1beta2NetworkDeviceData {
@@ -3810,9 +3881,20 @@ export interface ResourceV1beta2NetworkDeviceData {
   ips?: string[] | undefined;
 }
 
-export interface ResourceV1beta2NodeAllocatableResourceMapping {
-  allocationMultiplier?: Quantity | undefined;
+export interface ResourceV1beta2NodeAllocatableMapping {
   capacityKey?: string | undefined;
+  capacityMultiplier?: Quantity | undefined;
+  deviceMultiplier?: Quantity | undefined;
+}
+
+export interface ResourceV1beta2NodeAllocatableOverhead {
+  perContainer?: Quantity | undefined;
+  perPod?: Quantity | undefined;
+}
+
+export interface ResourceV1beta2NodeAllocatableResource {
+  mapping?: ResourceV1beta2NodeAllocatableMapping | undefined;
+  overhead?: ResourceV1beta2NodeAllocatableOverhead | undefined;
 }
 
 export interface ResourceV1beta2OpaqueDeviceConfiguration {
@@ -3876,9 +3958,20 @@ export interface ResourceV1beta2ResourceSliceSpec {
   driver: string;
   nodeName?: string | undefined;
   nodeSelector?: NodeSelector | undefined;
+  partitionTypeAttribute?: string | undefined;
   perDeviceNodeSelection?: boolean | undefined;
   pool: ResourceV1beta2ResourcePool;
   sharedCounters?: ResourceV1beta2CounterSet[] | undefined;
+  skipNodeOperations?: string[] | undefined;
+}
+
+export interface ResponderStatus {
+  completionTime?: Time | undefined;
+  expectedCompletionTime?: Time | undefined;
+  heartbeatTime?: Time | undefined;
+  message?: string | undefined;
+  name: string;
+  startTime?: Time | undefined;
 }
 
 export interface Role {
@@ -3954,12 +4047,12 @@ export interface ScaleIOPersistentVolumeSource {
   gateway: string;
   protectionDomain?: string | undefined;
   readOnly?: boolean | undefined;
-  secretRef: SecretReference;
+  secretRef?: SecretReference | undefined;
   sslEnabled?: boolean | undefined;
   storageMode?: string | undefined;
   storagePool?: string | undefined;
   system: string;
-  volumeName?: string | undefined;
+  volumeName: string;
 }
 
 export interface ScaleIOVolumeSource {
@@ -3967,12 +4060,12 @@ export interface ScaleIOVolumeSource {
   gateway: string;
   protectionDomain?: string | undefined;
   readOnly?: boolean | undefined;
-  secretRef: LocalObjectReference;
+  secretRef?: LocalObjectReference | undefined;
   sslEnabled?: boolean | undefined;
   storageMode?: string | undefined;
   storagePool?: string | undefined;
   system: string;
-  volumeName?: string | undefined;
+  volumeName: string;
 }
 
 export interface ScaleSpec {
@@ -3989,7 +4082,177 @@ export interface Scheduling {
   tolerations?: Toleration[] | undefined;
 }
 
-export interface SchedulingV1alpha2TypedLocalObjectReference {
+export interface SchedulingV1alpha3AllCompositeDisruptionMode {
+
+}
+
+export interface SchedulingV1alpha3AllDisruptionMode {
+
+}
+
+export interface SchedulingV1alpha3BasicSchedulingPolicy {
+
+}
+
+export interface SchedulingV1alpha3CompositeBasicSchedulingPolicy {
+
+}
+
+export interface SchedulingV1alpha3CompositeDisruptionMode {
+  all?: SchedulingV1alpha3AllCompositeDisruptionMode | undefined;
+  single?: SchedulingV1alpha3SingleCompositeDisruptionMode | undefined;
+}
+
+export interface SchedulingV1alpha3CompositeGangSchedulingPolicy {
+  minGroupCount: number;
+}
+
+export interface SchedulingV1alpha3CompositePodGroup {
+  apiVersion?: string | undefined;
+  kind?: string | undefined;
+  metadata: ObjectMeta;
+  spec: SchedulingV1alpha3CompositePodGroupSpec;
+  status?: SchedulingV1alpha3CompositePodGroupStatus | undefined;
+}
+
+export interface SchedulingV1alpha3CompositePodGroupSchedulingConstraints {
+  topology?: SchedulingV1alpha3TopologyConstraint[] | undefined;
+}
+
+export interface SchedulingV1alpha3CompositePodGroupSchedulingPolicy {
+  basic?: SchedulingV1alpha3CompositeBasicSchedulingPolicy | undefined;
+  gang?: SchedulingV1alpha3CompositeGangSchedulingPolicy | undefined;
+}
+
+export interface SchedulingV1alpha3CompositePodGroupSpec {
+  disruptionMode?: SchedulingV1alpha3CompositeDisruptionMode | undefined;
+  parentCompositePodGroupName?: string | undefined;
+  preemptionPolicy?: string | undefined;
+  priority?: number | undefined;
+  priorityClassName?: string | undefined;
+  schedulingConstraints?: SchedulingV1alpha3CompositePodGroupSchedulingConstraints | undefined;
+  schedulingPolicy: SchedulingV1alpha3CompositePodGroupSchedulingPolicy;
+  workloadRef: SchedulingV1alpha3WorkloadReference;
+}
+
+export interface SchedulingV1alpha3CompositePodGroupStatus {
+  conditions?: Condition[] | undefined;
+}
+
+export interface SchedulingV1alpha3CompositePodGroupTemplate {
+  compositePodGroupTemplates?: SchedulingV1alpha3CompositePodGroupTemplate[] | undefined;
+  disruptionMode?: SchedulingV1alpha3CompositeDisruptionMode | undefined;
+  name: string;
+  podGroupTemplates?: SchedulingV1alpha3PodGroupTemplate[] | undefined;
+  preemptionPolicy?: string | undefined;
+  priority?: number | undefined;
+  priorityClassName?: string | undefined;
+  schedulingConstraints?: SchedulingV1alpha3CompositePodGroupSchedulingConstraints | undefined;
+  schedulingPolicy: SchedulingV1alpha3CompositePodGroupSchedulingPolicy;
+}
+
+export interface SchedulingV1alpha3DisruptionMode {
+  all?: SchedulingV1alpha3AllDisruptionMode | undefined;
+  single?: SchedulingV1alpha3SingleDisruptionMode | undefined;
+}
+
+export interface SchedulingV1alpha3GangSchedulingPolicy {
+  minCount: number;
+}
+
+export interface SchedulingV1alpha3PodGroup {
+  apiVersion?: string | undefined;
+  kind?: string | undefined;
+  metadata: ObjectMeta;
+  spec: SchedulingV1alpha3PodGroupSpec;
+  status?: SchedulingV1alpha3PodGroupStatus | undefined;
+}
+
+export interface SchedulingV1alpha3PodGroupResourceClaim {
+  name: string;
+  resourceClaimName?: string | undefined;
+  resourceClaimTemplateName?: string | undefined;
+}
+
+export interface SchedulingV1alpha3PodGroupResourceClaimStatus {
+  name: string;
+  resourceClaimName?: string | undefined;
+}
+
+export interface SchedulingV1alpha3PodGroupSchedulingConstraints {
+  topology?: SchedulingV1alpha3TopologyConstraint[] | undefined;
+}
+
+export interface SchedulingV1alpha3PodGroupSchedulingPolicy {
+  basic?: SchedulingV1alpha3BasicSchedulingPolicy | undefined;
+  gang?: SchedulingV1alpha3GangSchedulingPolicy | undefined;
+}
+
+export interface SchedulingV1alpha3PodGroupSpec {
+  disruptionMode?: SchedulingV1alpha3DisruptionMode | undefined;
+  parentCompositePodGroupName?: string | undefined;
+  preemptionPolicy?: string | undefined;
+  priority?: number | undefined;
+  priorityClassName?: string | undefined;
+  resourceClaims?: SchedulingV1alpha3PodGroupResourceClaim[] | undefined;
+  schedulingConstraints?: SchedulingV1alpha3PodGroupSchedulingConstraints | undefined;
+  schedulingPolicy: SchedulingV1alpha3PodGroupSchedulingPolicy;
+  workloadRef?: SchedulingV1alpha3WorkloadReference | undefined;
+}
+
+export interface SchedulingV1alpha3PodGroupStatus {
+  conditions?: Condition[] | undefined;
+  resourceClaimStatuses?: SchedulingV1alpha3PodGroupResourceClaimStatus[] | undefined;
+}
+
+export interface SchedulingV1alpha3PodGroupTemplate {
+  disruptionMode?: SchedulingV1alpha3DisruptionMode | undefined;
+  name: string;
+  preemptionPolicy?: string | undefined;
+  priority?: number | undefined;
+  priorityClassName?: string | undefined;
+  resourceClaims?: SchedulingV1alpha3PodGroupResourceClaim[] | undefined;
+  schedulingConstraints?: SchedulingV1alpha3PodGroupSchedulingConstraints | undefined;
+  schedulingPolicy: SchedulingV1alpha3PodGroupSchedulingPolicy;
+}
+
+export interface SchedulingV1alpha3SingleCompositeDisruptionMode {
+
+}
+
+export interface SchedulingV1alpha3SingleDisruptionMode {
+
+}
+
+export interface SchedulingV1alpha3TopologyConstraint {
+  key: string;
+}
+
+export interface SchedulingV1alpha3TypedLocalObjectReference {
+  apiGroup?: string | undefined;
+  kind: string;
+  name: string;
+}
+
+export interface SchedulingV1alpha3Workload {
+  apiVersion?: string | undefined;
+  kind?: string | undefined;
+  metadata: ObjectMeta;
+  spec: SchedulingV1alpha3WorkloadSpec;
+}
+
+export interface SchedulingV1alpha3WorkloadReference {
+  templateName: string;
+  workloadName: string;
+}
+
+export interface SchedulingV1alpha3WorkloadSpec {
+  compositePodGroupTemplates?: SchedulingV1alpha3CompositePodGroupTemplate[] | undefined;
+  controllerRef?: SchedulingV1alpha3TypedLocalObjectReference | undefined;
+  podGroupTemplates?: SchedulingV1alpha3PodGroupTemplate[] | undefined;
+}
+
+export interface SchedulingV1beta1TypedLocalObjectReference {
   apiGroup?: string | undefined;
   kind: string;
   name: string;
@@ -4007,6 +4270,7 @@ export interface ScopedResourceSelectorRequirement {
 
 export interface SeccompProfile {
   localhostProfile?: string | undefined;
+  oci?: SecurityProfileOCI | undefined;
   type: string;
 }
 
@@ -4044,6 +4308,7 @@ export interface SecretReference {
 
 export interface SecretVolumeSource {
   defaultMode?: number | undefined;
+  defaultUser?: number | undefined;
   items?: KeyToPath[] | undefined;
   optional?: boolean | undefined;
   secretName?: string | undefined;
@@ -4053,6 +4318,7 @@ export interface SecurityContext {
   allowPrivilegeEscalation?: boolean | undefined;
   appArmorProfile?: AppArmorProfile | undefined;
   capabilities?: Capabilities | undefined;
+  cgroupOptions?: CgroupOptions | undefined;
   privileged?: boolean | undefined;
   procMount?: string | undefined;
   readOnlyRootFilesystem?: boolean | undefined;
@@ -4062,6 +4328,16 @@ export interface SecurityContext {
   seLinuxOptions?: SELinuxOptions | undefined;
   seccompProfile?: SeccompProfile | undefined;
   windowsOptions?: WindowsSecurityContextOptions | undefined;
+}
+
+export interface SecurityProfileOCI {
+  baseProfile?: SecurityProfileOCIBase | undefined;
+  ref: string;
+}
+
+export interface SecurityProfileOCIBase {
+  localhostProfile?: string | undefined;
+  type: string;
 }
 
 export interface SelectableField {
@@ -4077,6 +4353,7 @@ export interface SelfSubjectAccessReview {
 }
 
 export interface SelfSubjectAccessReviewSpec {
+  authorizationOptions?: AuthorizationOptions | undefined;
   nonResourceAttributes?: NonResourceAttributes | undefined;
   resourceAttributes?: ResourceAttributes | undefined;
 }
@@ -4101,7 +4378,7 @@ export interface SelfSubjectRulesReview {
 }
 
 export interface SelfSubjectRulesReviewSpec {
-  namespace?: string | undefined;
+  namespace: string;
 }
 
 export interface ServerAddressByClientCIDR {
@@ -4142,6 +4419,7 @@ export interface ServiceAccountTokenProjection {
   audience?: string | undefined;
   expirationSeconds?: number | undefined;
   path: string;
+  user?: number | undefined;
 }
 
 export interface ServiceBackendPort {
@@ -4215,6 +4493,27 @@ export interface SessionAffinityConfig {
 
 export interface ShardInfo {
   selector: string;
+}
+
+export interface ShareableCapacityStatus {
+  available: Quantity;
+  consumed: Quantity;
+  name: string;
+  total: Quantity;
+}
+
+export interface ShareableSummaryStatus {
+  capacity?: ShareableCapacityStatus[] | undefined;
+  fullyAvailableDevices: number;
+  partiallyAvailableDevices: number;
+}
+
+export interface SingleCompositeDisruptionMode {
+
+}
+
+export interface SingleDisruptionMode {
+
 }
 
 export interface SleepAction {
@@ -4317,11 +4616,25 @@ export interface StorageClass {
   volumeBindingMode?: string | undefined;
 }
 
+export interface StorageHealth {
+  healthConditions?: StorageHealthCondition[] | undefined;
+  name: string;
+}
+
+export interface StorageHealthCondition {
+  accessMode?: string | undefined;
+  lastTransitionTime?: Time | undefined;
+  message?: string | undefined;
+  reason: string;
+  status: string;
+  volumeMode?: string | undefined;
+}
+
 export interface StorageOSPersistentVolumeSource {
   fsType?: string | undefined;
   readOnly?: boolean | undefined;
   secretRef?: ObjectReference | undefined;
-  volumeName?: string | undefined;
+  volumeName: string;
   volumeNamespace?: string | undefined;
 }
 
@@ -4329,21 +4642,13 @@ export interface StorageOSVolumeSource {
   fsType?: string | undefined;
   readOnly?: boolean | undefined;
   secretRef?: LocalObjectReference | undefined;
-  volumeName?: string | undefined;
+  volumeName: string;
   volumeNamespace?: string | undefined;
 }
 
 export interface StorageV1TokenRequest {
-  audience: string;
+  audience?: string | undefined;
   expirationSeconds?: number | undefined;
-}
-
-export interface StorageV1beta1VolumeAttributesClass {
-  apiVersion?: string | undefined;
-  driverName: string;
-  kind?: string | undefined;
-  metadata: ObjectMeta;
-  parameters?: Record<string, string> | undefined;
 }
 
 export interface StorageVersion {
@@ -4390,6 +4695,23 @@ export interface StorageVersionStatus {
   storageVersions?: ServerStorageVersion[] | undefined;
 }
 
+export interface StoragemigrationV1beta1StorageVersionMigration {
+  apiVersion?: string | undefined;
+  kind?: string | undefined;
+  metadata: ObjectMeta;
+  spec: StoragemigrationV1beta1StorageVersionMigrationSpec;
+  status?: StoragemigrationV1beta1StorageVersionMigrationStatus | undefined;
+}
+
+export interface StoragemigrationV1beta1StorageVersionMigrationSpec {
+  resource: GroupResource;
+}
+
+export interface StoragemigrationV1beta1StorageVersionMigrationStatus {
+  conditions?: Condition[] | undefined;
+  resourceVersion?: string | undefined;
+}
+
 export interface Subject {
   apiGroup?: string | undefined;
   kind: string;
@@ -4406,6 +4728,7 @@ export interface SubjectAccessReview {
 }
 
 export interface SubjectAccessReviewSpec {
+  authorizationOptions?: AuthorizationOptions | undefined;
   extra?: Record<string, string[]> | undefined;
   groups?: string[] | undefined;
   nonResourceAttributes?: NonResourceAttributes | undefined;
@@ -4415,7 +4738,8 @@ export interface SubjectAccessReviewSpec {
 }
 
 export interface SubjectAccessReviewStatus {
-  allowed: boolean;
+  allowed?: boolean | undefined;
+  conditionalDecision?: ConditionsAwareDecision | undefined;
   denied?: boolean | undefined;
   evaluationError?: string | undefined;
   reason?: string | undefined;
@@ -4423,9 +4747,9 @@ export interface SubjectAccessReviewStatus {
 
 export interface SubjectRulesReviewStatus {
   evaluationError?: string | undefined;
-  incomplete: boolean;
-  nonResourceRules: NonResourceRule[];
-  resourceRules: ResourceRule[];
+  incomplete?: boolean | undefined;
+  nonResourceRules?: NonResourceRule[] | undefined;
+  resourceRules?: ResourceRule[] | undefined;
 }
 
 export interface SuccessPolicy {
@@ -4454,6 +4778,12 @@ export interface Taint {
   value?: string | undefined;
 }
 
+export interface TargetResponder {
+  name: string;
+  priority: number;
+  state: string;
+}
+
 export interface TokenRequest {
   apiVersion?: string | undefined;
   kind?: string | undefined;
@@ -4463,6 +4793,7 @@ export interface TokenRequest {
 }
 
 export interface TokenRequestSpec {
+  attestations?: Record<string, string[]> | undefined;
   audiences?: string[] | undefined;
   boundObjectRef?: BoundObjectReference | undefined;
   expirationSeconds?: number | undefined;
@@ -4540,6 +4871,11 @@ export interface TypedObjectReference {
   kind: string;
   name: string;
   namespace?: string | undefined;
+}
+
+export interface UnconditionalDecision {
+  evaluationError?: string | undefined;
+  reason?: string | undefined;
 }
 
 export interface UncountedTerminatedPods {
@@ -4693,7 +5029,7 @@ export interface VolumeAttachmentSpec {
 
 export interface VolumeAttachmentStatus {
   attachError?: VolumeError | undefined;
-  attached: boolean;
+  attached?: boolean | undefined;
   attachmentMetadata?: Record<string, string> | undefined;
   detachError?: VolumeError | undefined;
 }
@@ -4703,7 +5039,7 @@ export interface VolumeAttributesClass {
   driverName: string;
   kind?: string | undefined;
   metadata: ObjectMeta;
-  parameters?: Record<string, string> | undefined;
+  parameters: Record<string, string>;
 }
 
 export interface VolumeDevice {
@@ -4717,7 +5053,19 @@ export interface VolumeError {
   time?: Time | undefined;
 }
 
+export interface VolumeHealthCondition {
+  message?: string | undefined;
+  reason: string;
+  status: string;
+}
+
+export interface VolumeHealthStatus {
+  healthConditions?: VolumeHealthCondition[] | undefined;
+  lastTransitionTime?: Time | undefined;
+}
+
 export interface VolumeMount {
+  bindMountOptions?: string[] | undefined;
   mountPath: string;
   mountPropagation?: string | undefined;
   name: string;
@@ -4736,7 +5084,7 @@ export interface VolumeMountStatus {
 }
 
 export interface VolumeNodeAffinity {
-  required?: NodeSelector | undefined;
+  required: NodeSelector;
 }
 
 export interface VolumeNodeResources {
@@ -4803,12 +5151,53 @@ export interface Workload {
   spec: WorkloadSpec;
 }
 
-export interface WorkloadPodGroupTemplateReference {
-  podGroupTemplateName: string;
+export interface WorkloadPodGroupAllDisruptionMode {
+
+}
+
+export interface WorkloadPodGroupBasicSchedulingPolicy {
+
+}
+
+export interface WorkloadPodGroupDisruptionMode {
+  all?: WorkloadPodGroupAllDisruptionMode | undefined;
+  single?: WorkloadPodGroupSingleDisruptionMode | undefined;
+}
+
+export interface WorkloadPodGroupGangSchedulingPolicy {
+  minCount?: number | undefined;
+}
+
+export interface WorkloadPodGroupResourceClaim {
+  name: string;
+  resourceClaimName?: string | undefined;
+  resourceClaimTemplateName?: string | undefined;
+}
+
+export interface WorkloadPodGroupSchedulingConstraints {
+  topology?: WorkloadTopologyConstraint[] | undefined;
+}
+
+export interface WorkloadPodGroupSchedulingPolicy {
+  basic?: WorkloadPodGroupBasicSchedulingPolicy | undefined;
+  gang?: WorkloadPodGroupGangSchedulingPolicy | undefined;
+}
+
+export interface WorkloadPodGroupSingleDisruptionMode {
+
+}
+
+export interface WorkloadReference {
+  templateName: string;
   workloadName: string;
 }
 
 export interface WorkloadSpec {
-  controllerRef?: SchedulingV1alpha2TypedLocalObjectReference | undefined;
-  podGroupTemplates: PodGroupTemplate[];
+  compositePodGroupTemplates?: CompositePodGroupTemplate[] | undefined;
+  controllerRef?: SchedulingV1beta1TypedLocalObjectReference | undefined;
+  podGroupTemplates?: PodGroupTemplate[] | undefined;
+}
+
+export interface WorkloadTopologyConstraint {
+  key: string;
 }
