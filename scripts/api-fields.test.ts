@@ -47,7 +47,7 @@ const places = new Map(listed.map(({ id, place }) => [id, place]));
 
 const gapsOf = (type: string, name: string): Gap[] =>
   GAPS.filter(({ types, fields }) => types.includes(type) && fields.includes(name));
-const isTotal = ({ when, needsGate, isEventOnly }: Gap): boolean => !when && !needsGate && !isEventOnly;
+const isTotal = ({ when, isEventOnly }: Gap): boolean => !when && !isEventOnly;
 const valuesOf = (type: string, name: string): string[] => ENUMS[definitionOf(type).id]?.[name] ?? [];
 
 /** Returns the fields of a type. Tests replace it to simulate a newer API. */

@@ -127,7 +127,7 @@ export function createParts(config: Configuration, deps: ApiServerDeps) {
     ips,
     ports: new PortRange(flags['service-node-port-range']),
   });
-  const gaps = new GapWarnings(features);
+  const gaps = new GapWarnings();
   const registry: Registry = {
     objects,
     gated,

@@ -90,7 +90,7 @@ async function start(context: Context): Promise<void> {
       metrics,
       backoffFirstMs: msOf(config.podInitialBackoffSeconds),
       backoffMaxMs: msOf(config.podMaxBackoffSeconds),
-      isGangScheduling: features.enabled('GangScheduling'),
+      isGangScheduling: features.enabled('GenericWorkload'),
       hasDeviceTaintRules: features.enabled('DRADeviceTaintRules'),
       hasExtendedDevices: features.enabled('DRAExtendedResource'),
     },

@@ -5,7 +5,6 @@
  * `scripts/api-fields.test.ts` checks that each field outside this table is mapped to the component that
  * implements it.
  */
-import type { Feature } from '@kubelab/component-base/feature-gates';
 
 export interface Gap {
   /** The names of the OpenAPI definitions that contain these fields. */
@@ -28,8 +27,6 @@ export interface Gap {
    * the provisioner.
    */
   readonly isEventOnly?: true;
-  /** The field works if this feature gate is enabled. */
-  readonly needsGate?: Feature;
 }
 
 export interface Condition {
@@ -45,8 +42,7 @@ export interface Condition {
  * Returns the condition under which the field is unimplemented, such as " with the value true" (with a
  * leading space). Returns an empty string if the field is always unimplemented.
  */
-export function conditionText({ when, needsGate }: Gap): string {
-  if (needsGate !== undefined) return ` without the ${needsGate} feature gate`;
+export function conditionText({ when }: Gap): string {
   return when === undefined ? '' : ` ${when.text}`;
 }
 
@@ -86,12 +82,6 @@ export const GAPS: readonly Gap[] = [
     },
     instead: 'nodes report no huge pages, so the pod stays Pending',
     event: 'FailedScheduling',
-  },
-  {
-    types: ['PodSpec'],
-    fields: ['schedulingGroup'],
-    needsGate: 'GangScheduling',
-    instead: 'the pod is scheduled on its own',
   },
   {
     types: SECURITY_CONTEXTS,

@@ -61,20 +61,6 @@ test("whether a field causes a warning can depend on the object's other fields",
   deepEqual(await dryRun(classes, { provisioner: 'csi.example.com', parameters }), []);
 });
 
-test('a field that needs a feature gate causes a warning only while the gate is off', async (t) => {
-  const spec = { containers, schedulingGroup: { podGroupName: 'g' } };
-  for (const [gates, warned] of [
-    [['GenericWorkload=true'], ['spec.schedulingGroup']],
-    [['GenericWorkload=true', 'GangScheduling=true'], []],
-  ] as const) {
-    const flags = { 'feature-gates': gates };
-    const enabled = await Harness.start({ flags });
-    t.after(() => enabled.stop());
-    await enabled.namespace('ns');
-    deepEqual(await dryRun(PODS, { spec }, enabled), warned);
-  }
-});
-
 test('unimplemented pod template fields cause warnings, but on update only if the update sets them', async () => {
   const path = '/apis/batch/v1/namespaces/ns/cronjobs';
   const at = 'spec.jobTemplate.spec.template.spec';

@@ -4,7 +4,6 @@
  */
 import { type KubeObject, semanticEqual } from '@kubelab/api';
 import { definitionOf, everyResource, type Field, type ServedResource } from '@kubelab/api/server';
-import type { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { storedVersionOf, toStoredVersion } from '../versions/built-in.ts';
 import { conditionText, type Gap, GAPS } from './gaps.ts';
 
@@ -21,7 +20,7 @@ interface Step {
 const BUILT_IN = new Set(everyResource.map(({ schema }) => schema));
 
 export class GapWarnings {
-  readonly #gaps: readonly Gap[];
+  readonly #gaps = GAPS.filter(({ isEventOnly }) => !isEventOnly);
   /** The fields to check, by schema definition name. */
   readonly #plans = new Map<string, Plan>();
   /**
@@ -29,13 +28,6 @@ export class GapWarnings {
    * storage version.
    */
   readonly #kinds = new Map<string, Plan>();
-
-  constructor(features: FeatureGates) {
-    this.#gaps = GAPS.filter(
-      ({ isEventOnly, needsGate }) =>
-        !isEventOnly && (needsGate === undefined || !features.enabled(needsGate)),
-    );
-  }
 
   /**
    * Returns warnings for the object's unimplemented fields. An update only warns about the fields that it
