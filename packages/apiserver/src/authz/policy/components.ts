@@ -1,5 +1,15 @@
 import { NODE_RULES } from './node-rules.ts';
-import { allow, type BootstrapRole, events, group, READ, READ_UPDATE, serviceAccount, user } from './rule.ts';
+import {
+  allow,
+  type BootstrapRole,
+  events,
+  group,
+  READ,
+  READ_UPDATE,
+  serviceAccount,
+  user,
+  WRITE,
+} from './rule.ts';
 
 const leases = (name: string) => [
   allow('create').of('coordination.k8s.io', 'leases'),
@@ -16,7 +26,8 @@ export const componentRoles: readonly BootstrapRole[] = [
     rules: [
       events,
       ...leases('kube-scheduler'),
-      allow(READ).of('coordination.k8s.io', 'leases leasecandidates'),
+      allow(READ).of('coordination.k8s.io', 'leases'),
+      allow(`${READ} ${WRITE}`).of('coordination.k8s.io', 'leasecandidates'),
       allow(READ).of('', 'nodes namespaces'),
       allow('get list watch delete').of('', 'pods'),
       allow('create').of('', 'bindings pods/binding'),
@@ -32,8 +43,8 @@ export const componentRoles: readonly BootstrapRole[] = [
         'csinodes csidrivers csistoragecapacities storageclasses volumeattachments',
       ),
       allow(READ).of('resource.k8s.io', 'deviceclasses devicetaintrules resourceslices'),
-      allow(READ_UPDATE).of('resource.k8s.io', 'resourceclaims'),
-      allow('update patch').of('resource.k8s.io', 'resourceclaims/status resourceclaims/binding'),
+      allow(READ_UPDATE).of('resource.k8s.io', 'resourceclaims resourceclaims/status'),
+      allow('update patch').of('resource.k8s.io', 'resourceclaims/binding'),
       // The scheduler creates ResourceClaims for pods that request a device as an extended resource.
       allow('create delete').of('resource.k8s.io', 'resourceclaims'),
       allow('update').of('', 'pods/finalizers'),
@@ -175,6 +186,7 @@ export const componentRoles: readonly BootstrapRole[] = [
     ],
     subjects: [user('kube-apiserver-kubelet-client')],
   },
+  { name: 'system:kube-aggregator', rules: [allow(READ).of('', 'endpoints services')] },
   {
     name: 'system:node-problem-detector',
     rules: [allow('get').of('', 'nodes'), allow('patch').of('', 'nodes/status'), events],

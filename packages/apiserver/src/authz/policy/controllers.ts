@@ -7,6 +7,7 @@ const WITHOUT_EVENTS: ReadonlySet<string> = new Set([
   'legacy-service-account-token-cleaner',
   'namespace-controller',
   'pod-garbage-collector',
+  'podcertificaterequestcleaner',
   'storage-version-migrator-controller',
 ]);
 
@@ -163,6 +164,10 @@ function rulesByController(): Record<string, PolicyRule[]> {
       allow('update').of('batch', 'jobs/finalizers'),
       allow('create delete list patch watch').of('', 'pods'),
     ],
+    'kube-apiserver-serving-clustertrustbundle-publisher': [
+      allow('attest').of('certificates.k8s.io', 'signers', 'kubernetes.io/kube-apiserver-serving'),
+      allow('create delete list update watch').of('certificates.k8s.io', 'clustertrustbundles'),
+    ],
     'legacy-service-account-token-cleaner': [
       allow('get').of('', 'configmaps', 'kube-apiserver-legacy-service-account-token-tracking'),
       allow('delete patch').of('', 'secrets'),
@@ -177,6 +182,7 @@ function rulesByController(): Record<string, PolicyRule[]> {
       allow('patch update').of('', 'nodes/status'),
       allow('patch update').of('', 'pods/status'),
       allow('delete list get watch').of('', 'pods'),
+      allow(READ).of('coordination.k8s.io', 'leases'),
     ],
     'persistent-volume-binder': [
       allow('create delete get list update watch').of('', 'persistentvolumes'),
@@ -193,6 +199,9 @@ function rulesByController(): Record<string, PolicyRule[]> {
       allow('get list watch').of('', 'nodes'),
       allow('patch').of('', 'pods/status'),
     ],
+    podcertificaterequestcleaner: [
+      allow('delete get list watch').of('certificates.k8s.io', 'podcertificaterequests'),
+    ],
     'podgroup-protection-controller': [
       allow('get list update watch').of('scheduling.k8s.io', 'podgroups'),
       allow(READ).of('', 'pods'),
@@ -203,6 +212,7 @@ function rulesByController(): Record<string, PolicyRule[]> {
       allow('get list watch').of('', 'persistentvolumes persistentvolumeclaims'),
     ],
     'pvc-protection-controller': [
+      allow('update').of('', 'persistentvolumeclaims/status'),
       allow('get list update watch').of('', 'persistentvolumeclaims'),
       allow(READ).of('', 'pods'),
     ],
@@ -246,7 +256,9 @@ function rulesByController(): Record<string, PolicyRule[]> {
     ],
     'service-account-controller': [allow('create').of('', 'serviceaccounts')],
     'storage-version-migrator-controller': [
-      allow('create list patch watch').of('*', '*'),
+      allow('list patch').of('*', '*'),
+      allow('get').of('apiextensions.k8s.io', 'customresourcedefinitions'),
+      allow('patch').of('apiextensions.k8s.io', 'customresourcedefinitions/status'),
       allow('update').of('storagemigration.k8s.io', 'storageversionmigrations/status'),
     ],
     'service-cidrs-controller': [

@@ -1,4 +1,9 @@
-import { allow, type BootstrapNamespaceRole, READ, serviceAccount, user } from './rule.ts';
+import { allow, type BootstrapNamespaceRole, events, READ, serviceAccount, user } from './rule.ts';
+
+const leaderElection = allow('create get list update watch').of(
+  'coordination.k8s.io',
+  'leases leasecandidates',
+);
 
 /** Bootstrap Roles in the system namespaces. */
 export const namespaceRoles: readonly BootstrapNamespaceRole[] = [
@@ -29,19 +34,17 @@ export const namespaceRoles: readonly BootstrapNamespaceRole[] = [
   {
     namespace: 'kube-system',
     name: 'system::leader-locking-kube-controller-manager',
-    rules: [
-      allow('watch').of('', 'configmaps'),
-      allow('get update').of('', 'configmaps', 'kube-controller-manager'),
-    ],
+    rules: [leaderElection],
     subjects: [
       user('system:kube-controller-manager'),
       serviceAccount('kube-system', 'kube-controller-manager'),
+      serviceAccount('kube-system', 'leader-election-controller'),
     ],
   },
   {
     namespace: 'kube-system',
     name: 'system::leader-locking-kube-scheduler',
-    rules: [allow('watch').of('', 'configmaps'), allow('get update').of('', 'configmaps', 'kube-scheduler')],
+    rules: [leaderElection],
     subjects: [user('system:kube-scheduler'), serviceAccount('kube-system', 'kube-scheduler')],
   },
   {
@@ -52,14 +55,20 @@ export const namespaceRoles: readonly BootstrapNamespaceRole[] = [
   },
   {
     namespace: 'kube-system',
+    name: 'system:controller:cloud-provider',
+    rules: [allow('create get list watch').of('', 'configmaps')],
+    subjects: [serviceAccount('kube-system', 'cloud-provider')],
+  },
+  {
+    namespace: 'kube-system',
     name: 'system:controller:token-cleaner',
-    rules: [allow('delete get list watch').of('', 'secrets')],
+    rules: [allow('delete get list watch').of('', 'secrets'), events],
     subjects: [serviceAccount('kube-system', 'token-cleaner')],
   },
   {
     namespace: 'kube-public',
     name: 'system:controller:bootstrap-signer',
-    rules: [allow(READ).of('', 'configmaps'), allow('update').of('', 'configmaps', 'cluster-info')],
+    rules: [allow(READ).of('', 'configmaps'), allow('update').of('', 'configmaps', 'cluster-info'), events],
     subjects: [serviceAccount('kube-system', 'bootstrap-signer'), user('system:kube-controller-manager')],
   },
 ];

@@ -31,6 +31,8 @@ export const NODE_RULES: readonly PolicyRule[] = [
   allow('get create update patch delete').of('storage.k8s.io', 'csinodes'),
   allow('get').of('resource.k8s.io', 'resourceclaims'),
   allow('deletecollection').of('resource.k8s.io', 'resourceslices'),
+  allow(READ).of('certificates.k8s.io', 'clustertrustbundles'),
+  allow('create get list watch').of('certificates.k8s.io', 'podcertificaterequests'),
   allow('get').paths(
     '/api /api/* /apis /apis/* /healthz /livez /openapi /openapi/* /readyz /version /version/',
   ),

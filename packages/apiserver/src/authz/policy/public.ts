@@ -37,6 +37,11 @@ export const publicRoles: readonly BootstrapRole[] = [
     subjects: [group('system:serviceaccounts')],
   },
   {
+    name: 'system:cluster-trust-bundle-discovery',
+    rules: [allow('get list watch').of('certificates.k8s.io', 'clustertrustbundles')],
+    subjects: [group('system:serviceaccounts')],
+  },
+  {
     name: 'system:monitoring',
     rules: [
       allow('get').paths(

@@ -38,6 +38,7 @@ function editRules(): PolicyRule[] {
         'secrets serviceaccounts services services/proxy',
     ),
     allow('create').of('', 'serviceaccounts/token'),
+    allow(WRITE).of('events.k8s.io', 'events'),
     allow(WRITE).of(
       'apps',
       'daemonsets deployments deployments/rollback deployments/scale replicasets replicasets/scale ' +
@@ -65,6 +66,7 @@ function viewRules(): PolicyRule[] {
         'resourcequotas resourcequotas/status',
     ),
     allow(READ).of('', 'namespaces'),
+    allow(READ).of('events.k8s.io', 'events'),
     allow(READ).of('discovery.k8s.io', 'endpointslices'),
     allow(READ).of(
       'apps',
