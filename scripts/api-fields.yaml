@@ -31,7 +31,7 @@ api/helpers:
   DeviceClassSpec: extendedResourceName
   DeviceTaint: effect key value
   DeviceTaintRuleSpec: deviceSelector taint
-  DeviceTaintSelector: device driver pool
+  DeviceTaintSelector: all device driver pool
   DeviceToleration: effect key operator value
   EndpointConditions: ready serving terminating
   FlowSchemaCondition: lastTransitionTime
@@ -42,7 +42,6 @@ api/helpers:
   PersistentVolumeClaimSpec: accessModes resources selector storageClassName volumeAttributesClassName volumeMode
   PersistentVolumeSpec: accessModes capacity storageClassName volumeAttributesClassName
   PodSpec: nodeSelector overhead
-  ResourceV1beta2DeviceTaint: effect key value
   ServicePort: targetPort
   StorageClass: allowedTopologies
   Taint: effect key value
@@ -223,7 +222,7 @@ apiserver/virtual:
   TokenReviewStatus: audiences authenticated error user
 
 cel:
-  DeviceAttribute: bool int string version
+  DeviceAttribute: bool bools int ints string strings version versions
 
 client:
   LeaseSpec: acquireTime holderIdentity leaseDurationSeconds leaseTransitions renewTime
@@ -335,7 +334,6 @@ controller-manager/optional/devices:
   PodResourceClaimStatus: name resourceClaimName
   PodStatus: resourceClaimStatuses
   ResourceClaimTemplateSpec: metadata spec
-  ResourceV1beta2DeviceTaint: timeAdded
 
 controller-manager/persistent-volume:
   ObjectReference: name namespace uid
@@ -599,6 +597,7 @@ scheduler/optional/devices:
   CapacityRequirements: requests
   ContainerExtendedResourceRequest: containerName requestName resourceName
   Counter: value
+  CounterRequirement: value
   CounterSet: counters name
   Device: allNodes allowMultipleAllocations attributes bindingConditions bindingFailureConditions bindsToNode capacity
     consumesCounters name nodeName nodeSelector taints
@@ -613,7 +612,7 @@ scheduler/optional/devices:
   DeviceCounterConsumption: counterSet counters
   DeviceRequest: exactly firstAvailable name
   DeviceRequestAllocationResult: adminAccess bindingConditions bindingFailureConditions consumedCapacity device driver pool request
-    shareID tolerations
+    shareID skipNodeOperations tolerations
   DeviceSelector: cel
   DeviceSubRequest: allocationMode capacity count deviceClassName name selectors tolerations
   ExactDeviceRequest: adminAccess allocationMode capacity count deviceClassName selectors tolerations
@@ -623,16 +622,19 @@ scheduler/optional/devices:
   ResourceClaimSpec: devices
   ResourceClaimStatus: allocation reservedFor
   ResourcePool: generation name resourceSliceCount
-  ResourceSliceSpec: allNodes devices driver nodeName nodeSelector perDeviceNodeSelection pool sharedCounters
+  ResourceSliceSpec: allNodes devices driver nodeName nodeSelector perDeviceNodeSelection pool sharedCounters skipNodeOperations
 
 missing-without-warning:
   ContainerStatus: stopSignal
   DeleteOptions: ignoreStoreReadErrorWithClusterBreakingPotential
-  DeviceTaintRule: status
   Info: emulationMajor emulationMinor minCompatibilityMajor minCompatibilityMinor
   ListMeta: shardInfo
   NodeSystemInfo: swap
   PodGroup: status
+  CompositePodGroup: status
+  EvictionRequest: status
+  LifecycleV1alpha1Eviction: status
+  DeviceRequestAllocationResult: consumedCounters
   PodStatus: nodeAllocatableResourceClaimStatuses
   ResourcePoolStatusRequest: status
   ShardInfo: selector
@@ -667,7 +669,7 @@ stored-for-others:
   PodCertificateRequestSpec: maxExpirationSeconds nodeName nodeUID pkixPublicKey podName podUID proofOfPossession
     serviceAccountName serviceAccountUID signerName stubPKCS10Request unverifiedUserAnnotations
   PodGroupSchedulingPolicy: basic
-  PodGroupSpec: podGroupTemplateRef
+  PodGroupSpec: workloadRef
   PodTemplate: template
   PriorityClass: description
   ResourceClaimConsumerReference: apiGroup
@@ -679,7 +681,7 @@ stored-for-others:
   VolumeAttachmentStatus: detachError
   VolumeAttributesClass: driverName parameters
   VolumeError: time
-  WorkloadSpec: controllerRef podGroupTemplates
+  WorkloadSpec: compositePodGroupTemplates controllerRef podGroupTemplates
 
 unused-upstream:
   APIGroup: serverAddressByClientCIDRs

@@ -19,7 +19,7 @@ export interface Setting {
 
 export const NONE = 'none';
 export const GATE = 'MaxUnavailableStatefulSet';
-export const API_VERSION = 'resource.k8s.io/v1beta1';
+export const API_VERSION = 'resource.k8s.io/v1beta2';
 
 function addon(name: string, inMinikube: string, restarts: [string, ...string[]], off: RegExp): Setting {
   return {

@@ -117,6 +117,8 @@ export interface ValidationOptions {
   readonly allowsScaleToZero?: boolean;
   /** If true, Service names must begin with a letter. */
   readonly strictServiceNames?: boolean;
+  /** If true, the amounts in a device's request policy are rounded up to integers. */
+  readonly wholeCapacities?: boolean;
   /** Compiles a CEL device selector. Returns the error, or undefined if the selector is valid. */
   readonly deviceSelectorProblem?: (
     expression: string,

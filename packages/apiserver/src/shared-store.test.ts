@@ -127,10 +127,10 @@ test('a server that starts after an etcd restore returns 410 for a watch from a 
 });
 
 test('objects stored as protobuf can be read, converted to the storage version, and updated', async (t) => {
-  const request = { name: 'gpu', deviceClassName: 'gpus' };
+  const request = { name: 'gpu', exactly: { deviceClassName: 'gpus' } };
   const api = await start(t, {
     'configmaps/default/a': protobuf('v1', 'ConfigMap', 'a', { data: { k: 'v' } }),
-    'resourceclaims/default/c': protobuf('resource.k8s.io/v1beta1', 'ResourceClaim', 'c', {
+    'resourceclaims/default/c': protobuf('resource.k8s.io/v1beta2', 'ResourceClaim', 'c', {
       spec: { devices: { requests: [request] } },
     }),
   });

@@ -3,7 +3,7 @@ import type { DeepReadonly } from './deep-readonly.ts';
 
 /**
  * Returns the taints that DeviceTaintRules add to a device. A rule without a selector matches no device, and
- * a rule with an empty selector matches all devices.
+ * a rule with `all: true` or an empty selector matches all devices.
  */
 export function taintsByRules(
   rules: readonly DeepReadonly<DeviceTaintRule>[],

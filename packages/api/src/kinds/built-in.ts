@@ -81,6 +81,10 @@ export {
   notStored as SubjectAccessReview,
   notStored as TokenReview,
 } from './shared/not-stored.ts';
+export {
+  unimplemented as CompositePodGroup,
+  unimplemented as EvictionRequest,
+} from './shared/unimplemented.ts';
 export { csiDriverRules as CSIDriver } from './storage/csi-driver.ts';
 export { csiNodeRules as CSINode } from './storage/csi-node.ts';
 export { csiStorageCapacityRules as CSIStorageCapacity } from './storage/csi-storage-capacity.ts';

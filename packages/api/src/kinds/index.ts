@@ -6,7 +6,7 @@ import * as builtIn from './built-in.ts';
 type Kinds = typeof kinds;
 
 /**
- * The names of all kinds in the published API. Names with a version, such as `ResourceV1beta1DeviceClass`,
+ * The names of all kinds in the published API. Names with a version, such as `ResourceV1beta2DeviceClass`,
  * are excluded, because all versions of a kind share the same rules.
  */
 type BuiltInKind = Exclude<keyof Kinds, `${string}V${number}${string}`> | 'EventsV1Event';

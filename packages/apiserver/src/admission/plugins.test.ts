@@ -12,7 +12,7 @@ const UPSTREAM = `
   DefaultTolerationSeconds (PodTolerationRestriction) (EventRateLimit) (ExtendedResourceToleration) DefaultStorageClass
   StorageObjectInUseProtection PodGroupProtection (OwnerReferencesPermissionEnforcement) PersistentVolumeClaimResize RuntimeClass
   CertificateApproval CertificateSigning ClusterTrustBundleAttest CertificateSubjectRestriction DefaultIngressClass
-  (DenyServiceExternalIPs) PodTopologyLabels PodGroupWorkloadExists NodeDeclaredFeatureValidator JobValidation PodResizeValidator
+  (DenyServiceExternalIPs) PodTopologyLabels NodeDeclaredFeatureValidator PodResizeValidator
   MutatingAdmissionPolicy MutatingAdmissionWebhook ValidatingAdmissionPolicy ValidatingAdmissionWebhook ResourceQuota (AlwaysDeny)
 `;
 

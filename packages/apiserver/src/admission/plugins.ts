@@ -44,7 +44,7 @@ import { nodeDeclaredFeatureValidator } from './node-declared-features.ts';
 import { nodeRestriction } from './node-restriction.ts';
 import { ownerReferencesPermissionEnforcement } from './owner-references-permission-enforcement.ts';
 import { persistentVolumeClaimResize } from './persistent-volume-claim-resize.ts';
-import { jobValidation, podGroupProtection, podGroupWorkloadExists } from './pod-groups.ts';
+import { podGroupProtection } from './pod-groups.ts';
 import { podNodeSelector } from './pod-node-selector.ts';
 import { podResizeValidator } from './pod-resize-validator.ts';
 import { podSecurity } from './pod-security/admission.ts';
@@ -132,15 +132,7 @@ export const PLUGINS: readonly Entry[] = [
     ...on('PodTopologyLabels', ({ lookup }) => podTopologyLabels(lookup)),
     feature: 'PodTopologyLabelsAdmission',
   },
-  {
-    ...on('PodGroupWorkloadExists', ({ lookup }) => podGroupWorkloadExists(lookup)),
-    feature: 'GenericWorkload',
-  },
   on('NodeDeclaredFeatureValidator', ({ lookup }) => nodeDeclaredFeatureValidator(lookup)),
-  {
-    ...on('JobValidation', jobValidation),
-    feature: 'GenericWorkload',
-  },
   on('PodResizeValidator', ({ lookup }) => podResizeValidator(lookup)),
   { ...on('MutatingAdmissionPolicy', mutatingPolicies), feature: 'MutatingAdmissionPolicy' },
   on('MutatingAdmissionWebhook', (deps) =>

@@ -187,25 +187,56 @@ export const GAPS: readonly Gap[] = [
   { types: ['LeaseCandidate'], fields: ['spec'], instead: 'there is no coordinated leader election' },
   {
     types: ['Device'],
-    fields: ['nodeAllocatableResourceMappings'],
+    fields: ['nodeAllocatableResources'],
     instead: "the device does not count against the node's allocatable resources",
   },
   {
-    types: ['DeviceAttribute'],
-    fields: ['bools', 'ints', 'strings', 'versions'],
-    instead: 'CEL selectors fail for the device, and constraints compare whole lists',
+    types: ['ExactDeviceRequest', 'DeviceSubRequest'],
+    fields: ['derivedAttributes'],
+    instead: 'constraints only see the attributes that the driver publishes',
+  },
+  {
+    types: ['DeviceClassSpec'],
+    fields: ['extendedResourceRequest'],
+    instead: 'the claim requests no particular capacity',
+  },
+  {
+    types: ['DeviceCounterConsumption'],
+    fields: ['compatibilityGroups'],
+    instead: 'only the counters limit which devices are allocated together',
+  },
+  {
+    types: ['CounterRequirement'],
+    fields: ['valueFrom'],
+    instead: 'the device consumes none of the counter',
+  },
+  { types: ['Counter'], fields: ['consumptionPolicy'], instead: 'the policy is not applied' },
+  {
+    types: ['ResourceSliceSpec'],
+    fields: ['partitionTypeAttribute'],
+    instead: 'no status lists the partition types',
   },
   { types: ['ResourcePoolStatusRequest'], fields: ['spec'], instead: 'the request never gets a status' },
   {
     types: ['PodGroupSpec'],
-    fields: ['priority', 'priorityClassName'],
+    fields: ['preemptionPolicy', 'priority', 'priorityClassName'],
     instead: 'each pod is scheduled and preempted by its own priority',
   },
   {
     types: ['PodGroupSpec'],
     fields: ['disruptionMode'],
-    when: is('PodGroup'),
+    when: { text: 'with the mode all', matches: (mode) => Object.hasOwn(mode as object, 'all') },
     instead: 'pods are preempted one by one',
   },
   { types: ['PodGroupSpec'], fields: ['resourceClaims'], instead: 'no claims are created for the group' },
+  {
+    types: ['PodGroupSpec'],
+    fields: ['parentCompositePodGroupName'],
+    instead: 'the group is scheduled on its own',
+  },
+  {
+    types: ['CompositePodGroup', 'EvictionRequest', 'LifecycleV1alpha1Eviction'],
+    fields: ['spec'],
+    instead: 'the object is stored without validation and has no effect',
+  },
 ];

@@ -3,7 +3,7 @@ import { after, test } from 'node:test';
 import { Harness } from '../testing/harness.ts';
 
 const api = await Harness.start({
-  flags: { 'runtime-config': ['api/all=true'], 'feature-gates': ['DRAListTypeAttributes=true'] },
+  flags: { 'runtime-config': ['api/all=true'] },
 });
 after(() => api.stop());
 await api.namespace('ns');
@@ -43,7 +43,7 @@ test('defaults, supported values and empty values do not cause warnings', async 
   };
   deepEqual(await dryRun(PODS, { spec }), []);
   deepEqual(await dryRun('/apis/storage.k8s.io/v1/csidrivers', { spec: {} }), []);
-  const groups = '/apis/scheduling.k8s.io/v1alpha2/namespaces/ns/podgroups';
+  const groups = '/apis/scheduling.k8s.io/v1beta1/namespaces/ns/podgroups';
   deepEqual(await dryRun(groups, { spec: { schedulingPolicy: { basic: {} } } }), []);
 });
 

@@ -19,6 +19,7 @@ export class GatedRules {
       allowsScaleToZero: features.enabled('HPAScaleToZero'),
       strictServiceNames: !features.enabled('RelaxedServiceNameValidation'),
       deviceSelectorProblem,
+      wholeCapacities: !features.enabled('DRAFractionalCapacityRange'),
     };
   }
 

@@ -9,9 +9,9 @@ const served = (settings: readonly string[]): Set<string> =>
 
 test('the API server serves stable versions by default, and alpha and beta versions only if they are enabled', () => {
   equal(served([]).has('resource.k8s.io/v1'), true);
-  equal(served([]).has('resource.k8s.io/v1beta1'), false);
-  equal(served(['api/beta=true']).has('resource.k8s.io/v1beta1'), true);
-  equal(served(['api/beta=true', 'resource.k8s.io/v1beta1=false']).has('resource.k8s.io/v1beta1'), false);
+  equal(served([]).has('resource.k8s.io/v1beta2'), false);
+  equal(served(['api/beta=true']).has('resource.k8s.io/v1beta2'), true);
+  equal(served(['api/beta=true', 'resource.k8s.io/v1beta2=false']).has('resource.k8s.io/v1beta2'), false);
   equal(served(['api/all=false', 'v1']).has('apps/v1'), false);
   equal(served(['api/all=false', 'v1']).has('v1'), true);
   throws(() => served(['nothing/v1=true']), /unknown api groups nothing\/v1/);
@@ -20,22 +20,22 @@ test('the API server serves stable versions by default, and alpha and beta versi
 
 test('serves an object in every enabled version, and stores it in one', async (t) => {
   const api = await Harness.start({
-    flags: { 'runtime-config': ['resource.k8s.io/v1beta1', 'resource.k8s.io/v1beta2'] },
+    flags: { 'runtime-config': ['resource.k8s.io/v1beta2'] },
   });
   t.after(() => api.stop());
   const path = (version: string): string =>
     `/apis/resource.k8s.io/${version}/namespaces/default/resourceclaims`;
-  const created = await api.ask(`POST ${path('v1beta1')}`, {
+  const created = await api.ask(`POST ${path('v1beta2')}`, {
     body: {
-      apiVersion: 'resource.k8s.io/v1beta1',
+      apiVersion: 'resource.k8s.io/v1beta2',
       kind: 'ResourceClaim',
       metadata: { name: 'gpu' },
-      spec: { devices: { requests: [{ name: 'one', deviceClassName: 'gpu' }] } },
+      spec: { devices: { requests: [{ name: 'one', exactly: { deviceClassName: 'gpu' } }] } },
     },
   });
   equal(created.code, 201, created.text);
-  equal(created.json.apiVersion, 'resource.k8s.io/v1beta1');
-  equal(created.json.spec.devices.requests[0].deviceClassName, 'gpu');
+  equal(created.json.apiVersion, 'resource.k8s.io/v1beta2');
+  equal(created.json.spec.devices.requests[0].exactly.deviceClassName, 'gpu');
   match(created.warnings.join(), /deprecated|^$/);
 
   const current = await api.ask(`GET ${path('v1')}/gpu`);
@@ -45,7 +45,7 @@ test('serves an object in every enabled version, and stores it in one', async (t
   equal(other.json.apiVersion, 'resource.k8s.io/v1beta2');
   equal(other.json.items[0].spec.devices.requests[0].exactly.deviceClassName, 'gpu');
 
-  const patched = await api.ask(`PATCH ${path('v1beta1')}/gpu`, {
+  const patched = await api.ask(`PATCH ${path('v1beta2')}/gpu`, {
     type: 'application/merge-patch+json',
     body: { metadata: { labels: { a: 'b' } } },
   });
@@ -54,7 +54,7 @@ test('serves an object in every enabled version, and stores it in one', async (t
   const groups = await api.ask('GET /apis/resource.k8s.io');
   deepEqual(
     groups.json.versions.map(({ version }: { version: string }) => version),
-    ['v1', 'v1beta2', 'v1beta1'],
+    ['v1', 'v1beta2'],
   );
 });
 
@@ -79,16 +79,18 @@ longTest('OpenAPI describes all served versions, including alpha and beta ones',
 });
 
 test('pod groups are validated once their version is enabled', async (t) => {
-  const api = await Harness.start({ flags: { 'runtime-config': ['scheduling.k8s.io/v1alpha2=true'] } });
+  const api = await Harness.start({ flags: { 'runtime-config': ['scheduling.k8s.io/v1alpha3=true'] } });
   t.after(() => api.stop());
   await api.namespace('ns');
-  const path = '/apis/scheduling.k8s.io/v1alpha2/namespaces/ns';
+  const path = '/apis/scheduling.k8s.io/v1alpha3/namespaces/ns';
   const gang = (minCount: number) => ({ schedulingPolicy: { gang: { minCount } } });
   const group = await api.make(`${path}/podgroups`, { metadata: { name: 'g' }, spec: gang(2) });
   const none = await api.ask(`POST ${path}/podgroups`, { body: { metadata: { name: 'none' }, spec: {} } });
-  match(none.json.message, /spec\.schedulingPolicy: Invalid value: .*exactly one of: `basic`, `gang`/);
-  const changed = await api.ask(`PUT ${path}/podgroups/g`, { body: { ...group, spec: gang(3) } });
-  match(changed.json.message, /spec\.schedulingPolicy: Invalid value: .*field is immutable/);
+  match(none.json.message, /spec\.schedulingPolicy: Invalid value: .*one of: `basic`, `gang`/);
+  const put = (spec: object) => api.ask(`PUT ${path}/podgroups/g`, { body: { ...group, spec } });
+  const changed = await put({ schedulingPolicy: { basic: {} } });
+  match(changed.json.message, /spec\.schedulingPolicy\.basic: Invalid value: null: field is immutable/);
+  deepEqual((await put(gang(3))).json.spec, { ...gang(3), disruptionMode: { single: {} } });
   const podGroupTemplates = [{ name: 'a', ...gang(0) }];
   const body = { metadata: { name: 'w' }, spec: { podGroupTemplates } };
   const small = await api.ask(`POST ${path}/workloads`, { body });

@@ -88,7 +88,7 @@ export interface KeptSettings extends PlanSettings {
   readonly registries?: RegistrySettings | undefined;
   /** Feature gates for all members, in the form `Name=true`. */
   readonly featureGates?: readonly string[] | undefined;
-  /** The API servers' `--runtime-config` entries, such as `resource.k8s.io/v1beta1=true`. */
+  /** The API servers' `--runtime-config` entries, such as `resource.k8s.io/v1beta2=true`. */
   readonly runtimeConfig?: readonly string[] | undefined;
 }
 

@@ -5,6 +5,7 @@
 import {
   duplicate,
   invalid,
+  notSupported,
   ratcheted,
   required,
   tooLong,
@@ -16,8 +17,11 @@ import type {
   DeviceTaint,
   DeviceToleration,
   OpaqueDeviceConfiguration,
+  Quantity,
 } from '../../generated/types.ts';
+import { skipsNodeOperation } from '../../helpers/node-operations.ts';
 import { dns1123SubdomainErrors, labelValueErrors, SUBDOMAIN_CHARACTERS_MAX } from '../../names.ts';
+import { parseQuantity } from '../../quantity.ts';
 import {
   atMostBytes,
   because,
@@ -56,13 +60,12 @@ export function* attributeName(name: string, path: string): Errors {
   const parts = name.split('/');
   const [domain = '', id = ''] = parts;
   if (parts.length === 1) yield* identifier(domain, path);
-  // Upstream does not check a name with several slashes.
   else if (parts.length === 2) {
     if (domain === '') yield invalid(path, '', 'the domain must not be empty');
     else yield* driverName(domain, path);
     if (id === '') yield invalid(path, '', 'the name must not be empty');
     else yield* identifier(id, path);
-  }
+  } else yield invalid(path, name, 'must not contain more than one slash');
 }
 
 export function* qualifiedAttributeName(name: string, path: string): Errors {
@@ -74,6 +77,40 @@ export function* qualifiedAttributeName(name: string, path: string): Errors {
 function* identifier(name: string, path: string): Errors {
   yield* atMostBytes(path, name, NAME_BYTES_MAX);
   if (!new RegExp(`^${IDENTIFIER}$`).test(name)) yield invalid(path, name, WRONG_IDENTIFIER);
+}
+
+export function* amount(value: Quantity | undefined, path: string): Errors {
+  if (value !== undefined && parseQuantity(value).nanos < 0n)
+    yield invalid(path, value, 'must be greater than or equal to 0');
+}
+
+const CAPACITIES_MAX = 32;
+
+/** Validates the amounts of a device's capacities that a claim requests or consumes. */
+export function* capacities(amounts: Record<string, Quantity> | undefined, path: string): Errors {
+  const entries = Object.entries(amounts ?? {});
+  for (const [name] of entries) yield* attributeName(name, path);
+  if (entries.length > CAPACITIES_MAX) yield tooMany(path, entries.length, CAPACITIES_MAX);
+  else for (const [name, value] of entries) yield* amount(value, `${path}[${name}]`);
+}
+
+const NODE_OPERATIONS = ['*', 'NodePrepareResources', 'NodeUnprepareResources'];
+
+/** Validates `skipNodeOperations`. A driver cannot be asked to unprepare a device that it did not prepare. */
+export function* skippedOperations(skipped: readonly string[] | undefined, path: string): Errors {
+  if (
+    skipsNodeOperation(skipped, 'NodePrepareResources') &&
+    !skipsNodeOperation(skipped, 'NodeUnprepareResources')
+  )
+    yield invalid(
+      path,
+      skipped,
+      'NodePrepareResources cannot be skipped unless NodeUnprepareResources is also skipped',
+    );
+  yield* set(skipped, path, Infinity, {
+    check: (name, at) => (NODE_OPERATIONS.includes(name) ? [] : [notSupported(at, name, NODE_OPERATIONS)]),
+    key: (name) => name,
+  });
 }
 
 /** Returns the field path of a map entry, `path[key]`. Long keys are shortened in the middle. */

@@ -1,3 +1,4 @@
+import { forbidden, invalid } from '../../field-errors.ts';
 import type { DeviceTaintRule } from '../../generated/types.ts';
 import { CLIENT_METADATA, type KindRules } from '../../kind-rules.ts';
 import { ageOf } from '../shared/age.ts';
@@ -11,10 +12,11 @@ const CONDITIONS_MAX = 8;
 export const deviceTaintRuleRules: KindRules<DeviceTaintRule> = {
   desiredState: ({ spec }) => spec,
   stampTimes: stampTaint,
-  deletion: { answersWithObject: true },
+  allowsUnconditionalUpdate: false,
   statusIgnores: CLIENT_METADATA,
   validate: validateDeviceTaintRule,
   validateStatus: validateTaintRuleStatus,
+  warnings: selectorWarnings,
   printer: withNameAndAge(
     ['Name', 'Key', 'Value', 'Effect', 'TimeAdded', 'Age'],
     ({ spec: { taint } }, nowMs) => [
@@ -45,9 +47,20 @@ function* validateTaintRuleStatus({ status }: DeviceTaintRule): Errors {
 }
 
 function* validateDeviceTaintRule({ spec }: DeviceTaintRule): Errors {
-  const { driver, pool, device } = spec?.deviceSelector ?? {};
+  const { driver, pool, device, all } = spec?.deviceSelector ?? {};
   if (driver !== undefined) yield* check.driverName(driver, 'spec.deviceSelector.driver');
   if (pool !== undefined) yield* check.poolName(pool, 'spec.deviceSelector.pool');
   if (device !== undefined) yield* dnsLabel('spec.deviceSelector.device', device);
   yield* check.validateDeviceTaint(spec?.taint ?? {}, 'spec.taint');
+
+  if (all === undefined) return;
+  for (const [name, value] of Object.entries({ driver, pool, device }))
+    if (value !== undefined) yield forbidden(`spec.deviceSelector.${name}`, 'may not be set when all is set');
+  if (!all) yield invalid('spec.deviceSelector.all', all, 'must not be equal to false');
+}
+
+function* selectorWarnings({ spec: { deviceSelector } }: DeviceTaintRule): Iterable<string> {
+  if (deviceSelector !== undefined && Object.keys(deviceSelector).length === 0)
+    yield 'spec.deviceSelector: an empty selector matches every device from every driver in the cluster; ' +
+      'set `all: true` to make this explicit and silence this warning';
 }

@@ -433,7 +433,7 @@ table('resourceslices', slice({}), [
   [
     'with a wrong range',
     range({ min: '2Gi', max: '11Gi', step: '3Gi' }),
-    /validRange\.min: Invalid value: "1Gi": default is less than min: 2Gi$/,
+    /validRange\.default: Invalid value: "1Gi": default is less than min: 2Gi$/,
     /validRange\.max: Invalid value: "11Gi": max is larger than capacity value: 10Gi$/,
     /validRange\.step: Invalid value: "1Gi": value is not a multiple of a given step \(3Gi\) from \(2Gi\)$/,
   ],

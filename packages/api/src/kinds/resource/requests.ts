@@ -85,6 +85,7 @@ function* validateExactRequest(
     yield* aboveZero(`${path}.count`, count);
   } else yield* oneOf(`${path}.allocationMode`, mode, ['All', 'ExactCount']);
   yield* validateEach(request.tolerations, `${path}.tolerations`, check.validateDeviceToleration);
+  yield* check.capacities(request.capacity?.requests, `${path}.capacity.requests`);
 }
 
 /**

@@ -5,10 +5,8 @@ import { type Errors, immutable } from '../shared/checks.ts';
 import { validateAnnotations, validateLabels } from '../shared/labels.ts';
 import { agePrinter } from '../shared/table.ts';
 import { defaultDeviceClaim, validateDeviceClaim } from './requests.ts';
-import { claimTemplateInV1beta1 } from './v1beta1.ts';
 
 export const resourceClaimTemplateRules: KindRules<ResourceClaimTemplate> = {
-  conversions: { 'resource.k8s.io/v1beta1': claimTemplateInV1beta1 },
   applyDefaults: ({ spec }) => defaultDeviceClaim(spec?.spec?.devices),
   validate: validateResourceClaimTemplate,
   deletion: { answersWithObject: true },

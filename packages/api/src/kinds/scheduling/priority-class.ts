@@ -1,7 +1,7 @@
 import { forbidden, invalid } from '../../field-errors.ts';
 import type { PriorityClass } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { type Errors, oneOf } from '../shared/checks.ts';
+import { type Errors, immutable, oneOf } from '../shared/checks.ts';
 import { withNameAndAge } from '../shared/table.ts';
 
 export const priorityClassRules: KindRules<PriorityClass> = {
@@ -57,8 +57,7 @@ function* validateNewClass(priorityClass: PriorityClass): Errors {
 
 function* validatePriorityClass(priorityClass: PriorityClass, old?: PriorityClass): Errors {
   if (old === undefined) return yield* validateNewClass(priorityClass);
-  if ((priorityClass.value ?? 0) !== (old.value ?? 0))
-    yield forbidden('value', 'may not be changed in an update.');
+  yield* immutable('value', priorityClass.value ?? 0, old.value ?? 0);
   if (priorityClass.preemptionPolicy !== old.preemptionPolicy) {
     yield invalid('preemptionPolicy', priorityClass.preemptionPolicy, 'field is immutable');
   }

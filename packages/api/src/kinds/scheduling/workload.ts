@@ -1,31 +1,48 @@
-import { required, withPaths } from '../../field-errors.ts';
-import type { Workload } from '../../generated/types.ts';
+import { forbidden, invalid } from '../../field-errors.ts';
+import type { PodGroupTemplate, Workload } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { type Errors, immutable, present } from '../shared/checks.ts';
+import { set } from '../resource/checks.ts';
+import { dnsLabel, type Errors, pathSegment, requiredAs } from '../shared/checks.ts';
 import { agePrinter } from '../shared/table.ts';
-import { validateClaims, validateNames, validatePolicy } from './pod-group.ts';
+import { exactlyOne } from '../shared/union.ts';
+import { unchanged, validateGroup } from './pod-group.ts';
 
+const TEMPLATES = 'spec.podGroupTemplates';
 const TEMPLATES_MAX = 8;
 
 export const workloadRules: KindRules<Workload> = {
+  allowsUnconditionalUpdate: false,
   validate: validateWorkload,
   printer: agePrinter,
 };
 
 function* validateWorkload({ spec }: Workload, old: Workload | undefined): Errors {
-  const { controllerRef, podGroupTemplates: templates } = spec;
-  if (controllerRef !== undefined) {
-    yield* present('spec.controllerRef.kind', controllerRef.kind);
-    yield* present('spec.controllerRef.name', controllerRef.name);
+  const { controllerRef, podGroupTemplates: templates = [] } = spec;
+  if (old === undefined && new Set(templates.map(priorityOf)).size > 1) {
+    const why = 'all priority, priorityClassName, and preemptionPolicy values must be identical';
+    yield invalid('spec', undefined, `${why}, detected multiple values`);
   }
-  if (templates.length === 0) yield required('spec.podGroupTemplates');
-  yield* validateNames('spec.podGroupTemplates', templates, TEMPLATES_MAX);
-  for (const [template, path] of withPaths(templates, 'spec.podGroupTemplates')) {
-    yield* validatePolicy(template.schedulingPolicy, `${path}.schedulingPolicy`);
-    yield* validateClaims(template.resourceClaims ?? [], `${path}.resourceClaims`);
+  yield* exactlyOne('spec', spec, ['podGroupTemplates', 'compositePodGroupTemplates']);
+
+  if (old !== undefined) yield* unchanged('spec', spec, old.spec, ['controllerRef']);
+  else if (controllerRef !== undefined) {
+    yield* requiredAs(pathSegment, 'spec.controllerRef.kind', controllerRef.kind);
+    yield* requiredAs(pathSegment, 'spec.controllerRef.name', controllerRef.name);
   }
-  if (old === undefined) return;
-  yield* immutable('spec.podGroupTemplates', templates, old.spec.podGroupTemplates);
-  if (old.spec.controllerRef !== undefined)
-    yield* immutable('spec.controllerRef', controllerRef, old.spec.controllerRef);
+
+  const before = new Map(old?.spec.podGroupTemplates?.map((template) => [template.name, template]));
+  yield* set(templates, TEMPLATES, TEMPLATES_MAX, {
+    *check(template, path) {
+      if (old !== undefined && !before.has(template.name)) yield forbidden(path, 'item may not be added');
+      yield* requiredAs(dnsLabel, `${path}.name`, template.name);
+      yield* validateGroup(template, before.get(template.name), path);
+    },
+    key: ({ name }) => name,
+  });
+  if (before.keys().some((name) => !templates.some((template) => template.name === name)))
+    yield forbidden(TEMPLATES, 'item may not be removed');
+}
+
+function priorityOf({ priority, priorityClassName = '', preemptionPolicy }: PodGroupTemplate): string {
+  return JSON.stringify([priority, priorityClassName, preemptionPolicy]);
 }

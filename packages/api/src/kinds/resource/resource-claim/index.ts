@@ -3,12 +3,10 @@ import { CLIENT_METADATA, type KindRules } from '../../../kind-rules.ts';
 import { immutable } from '../../shared/checks.ts';
 import { withNameAndAge } from '../../shared/table.ts';
 import { defaultDeviceClaim, requestNamesOf, validateDeviceClaim } from '../requests.ts';
-import { claimInV1beta1 } from '../v1beta1.ts';
 import { resourceClaimQuota } from './quota.ts';
 import { dropReleasedDevices, validateClaimStatus } from './status.ts';
 
 export const resourceClaimRules: KindRules<ResourceClaim> = {
-  conversions: { 'resource.k8s.io/v1beta1': claimInV1beta1 },
   applyDefaults: ({ spec }) => defaultDeviceClaim(spec?.devices),
   statusIgnores: CLIENT_METADATA,
   subresources: { status: dropReleasedDevices },

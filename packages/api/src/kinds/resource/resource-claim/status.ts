@@ -102,6 +102,8 @@ function* validateResult(
   yield* check.validateBindingConditions(result, path);
   yield* validateEach(result.tolerations, `${path}.tolerations`, check.validateDeviceToleration);
   yield* check.shareId(result.shareID, `${path}.shareID`);
+  yield* check.skippedOperations(result.skipNodeOperations, `${path}.skipNodeOperations`);
+  yield* check.capacities(result.consumedCapacity, `${path}.consumedCapacity`);
 }
 
 function* validateUsedConfiguration(

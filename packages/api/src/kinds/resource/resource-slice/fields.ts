@@ -4,4 +4,5 @@ import type { FieldRules } from '../../../kind-rules.ts';
 export const resourceSliceFields: FieldRules<ResourceSlice> = {
   'spec.nodeName': (slice) => slice.spec.nodeName,
   'spec.driver': (slice) => slice.spec.driver,
+  'spec.pool.name': (slice) => slice.spec.pool.name,
 };

@@ -1,12 +1,10 @@
 import type { ResourceSlice } from '../../../generated/types.ts';
 import type { KindRules } from '../../../kind-rules.ts';
 import { withNameAndAge } from '../../shared/table.ts';
-import { sliceInV1beta1 } from '../v1beta1.ts';
 import { resourceSliceFields } from './fields.ts';
 import { validateResourceSlice } from './validation.ts';
 
 export const resourceSliceRules: KindRules<ResourceSlice> = {
-  conversions: { 'resource.k8s.io/v1beta1': sliceInV1beta1 },
   desiredState: ({ spec }) => spec,
   stampTimes: ({ spec }, now) => {
     for (const { taints } of spec?.devices ?? []) for (const taint of taints ?? []) taint.timeAdded ??= now;

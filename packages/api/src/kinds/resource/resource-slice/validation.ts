@@ -4,26 +4,23 @@ import {
   fieldNotFound,
   forbidden,
   invalid,
-  ratcheted,
   required,
   tooMany,
   validateEach,
 } from '../../../field-errors.ts';
 import type {
-  CapacityRequestPolicy,
-  CapacityRequestPolicyRange,
-  Counter,
+  CounterRequirement,
   CounterSet,
   Device,
   DeviceAttribute,
   DeviceCounterConsumption,
-  Quantity,
   ResourcePool,
   ResourceSlice,
   ResourceSliceSpec,
 } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
-import { addQuantities, compareQuantities, parseQuantity } from '../../../quantity.ts';
+import type { ValidationOptions } from '../../../kind-rules.ts';
+import { parseQuantity } from '../../../quantity.ts';
 import {
   aboveZero,
   atLeastZero,
@@ -35,7 +32,9 @@ import {
   requiredAs,
 } from '../../shared/checks.ts';
 import { validateNodeSelector } from '../../shared/pod-template/affinity.ts';
+import { exactlyOne } from '../../shared/union.ts';
 import * as check from '../checks.ts';
+import { validatePolicy } from './request-policy.ts';
 
 const DEVICES_MAX = 128;
 /**
@@ -50,9 +49,13 @@ const TAINTS_MAX = 16;
 const ENTRIES_MAX = 32;
 const ATTRIBUTE_VALUES_MAX = 48;
 const VALUE_BYTES_MAX = 64;
-const VALID_VALUES_MAX = 10;
 
-export function* validateResourceSlice({ spec }: ResourceSlice, old?: ResourceSlice): Errors {
+export function* validateResourceSlice(
+  { spec }: ResourceSlice,
+  old?: ResourceSlice,
+  _subresource?: string,
+  options: ValidationOptions = {},
+): Errors {
   const before = old?.spec;
   yield* check.driverName(spec.driver, 'spec.driver');
   yield* validatePool(spec.pool ?? {}, 'spec.pool');
@@ -69,14 +72,19 @@ export function* validateResourceSlice({ spec }: ResourceSlice, old?: ResourceSl
   const areNew = before === undefined || !semanticEqual(devices, before.devices);
   const most = (devices ?? []).some(isLarge) ? LARGE_DEVICES_MAX : DEVICES_MAX;
   if (areNew)
-    yield* check.set(devices, 'spec.devices', most, { check: validateDevice, key: ({ name }) => name });
+    yield* check.set(devices, 'spec.devices', most, {
+      check: (device, at) => validateDevice(device, at, options),
+      key: ({ name }) => name,
+    });
   if (areNew || spec.perDeviceNodeSelection !== before.perDeviceNodeSelection)
     for (const [index, device] of (devices ?? []).entries())
       yield* validateDevicePlace(device, `spec.devices[${index}]`, spec.perDeviceNodeSelection === true);
-  yield* check.set(sharedCounters, 'spec.sharedCounters', COUNTER_SETS_MAX, {
-    check: validateCounterSet,
-    key: ({ name }) => name,
-  });
+  if (before === undefined || !semanticEqual(sharedCounters, before.sharedCounters))
+    yield* check.set(sharedCounters, 'spec.sharedCounters', COUNTER_SETS_MAX, {
+      check: validateCounterSet,
+      key: ({ name }) => name,
+    });
+  yield* check.skippedOperations(spec.skipNodeOperations, 'spec.skipNodeOperations');
 }
 
 function* validatePool(pool: Partial<ResourcePool>, path: string): Errors {
@@ -93,9 +101,6 @@ const ONE_PLACE =
 
 function* validatePlaces(spec: ResourceSliceSpec): Errors {
   const found = yield* nodeSelectionFields(spec, 'spec', 'must be either unset or set to a non-empty string');
-  const terms = spec.nodeSelector?.nodeSelectorTerms;
-  if (terms !== undefined && terms.length !== 1)
-    yield invalid('spec.nodeSelector.nodeSelectorTerms', terms, 'must have exactly one node selector term');
   if (spec.perDeviceNodeSelection === true) found.push('`perDeviceNodeSelection`');
   else if (spec.perDeviceNodeSelection === false)
     yield invalid('spec.perDeviceNodeSelection', false, 'must be either unset or set to true');
@@ -138,6 +143,13 @@ function* nodeSelectionFields(
   if (nodeSelector !== undefined) {
     found.push('`nodeSelector`');
     yield* validateNodeSelector(nodeSelector, `${path}.nodeSelector`);
+    const terms = nodeSelector.nodeSelectorTerms;
+    if (terms?.length !== 1)
+      yield invalid(
+        `${path}.nodeSelector.nodeSelectorTerms`,
+        terms,
+        'must have exactly one node selector term',
+      );
   }
   if (allNodes === true) found.push('`allNodes`');
   else if (allNodes === false)
@@ -151,7 +163,7 @@ function isLarge({ taints = [], consumesCounters = [], attributes = {} }: Device
   return taints.length > 0 || consumesCounters.length > 0 || Object.values(attributes).some(isList);
 }
 
-function* validateDevice(device: Device, path: string): Errors {
+function* validateDevice(device: Device, path: string, options: ValidationOptions): Errors {
   const { attributes = {}, capacity = {} } = device;
   yield* dnsLabel(`${path}.name`, device.name ?? '');
   const entryCount = Object.keys(attributes).length + Object.keys(capacity).length;
@@ -176,7 +188,8 @@ function* validateDevice(device: Device, path: string): Errors {
     yield* check.attributeName(name, `${path}.capacity`);
     const at = `${check.entryPath(`${path}.capacity`, name)}.requestPolicy`;
     if (offer.requestPolicy === undefined) continue;
-    if (device.allowMultipleAllocations === true) yield* validatePolicy(offer.requestPolicy, at, offer.value);
+    if (device.allowMultipleAllocations === true)
+      yield* validatePolicy(offer.requestPolicy, at, offer.value, options);
     else yield forbidden(at, 'allowMultipleAllocations must be true');
   }
   yield* check.list(device.taints, `${path}.taints`, TAINTS_MAX, check.validateDeviceTaint);
@@ -185,23 +198,28 @@ function* validateDevice(device: Device, path: string): Errors {
     key: ({ counterSet }) => counterSet,
   });
   yield* check.validateBindingConditions(device, path);
-  yield* ratcheted(validateMappings(device, `${path}.nodeAllocatableResourceMappings`));
+  yield* validateNodeResources(device, `${path}.nodeAllocatableResources`);
 }
 
-function* validateMappings(
-  { nodeAllocatableResourceMappings = {}, capacity = {} }: Device,
+function* validateNodeResources(
+  { nodeAllocatableResources = {}, capacity = {} }: Device,
   path: string,
 ): Errors {
-  for (const [name, mapping] of Object.entries(nodeAllocatableResourceMappings)) {
-    const { allocationMultiplier: multiplier = '1', capacityKey: key } = mapping;
+  for (const [name, { mapping, overhead }] of Object.entries(nodeAllocatableResources)) {
     const at = `${path}[${name}]`;
-    if (name.includes('/') && !name.includes('kubernetes.io/'))
+    if (!/^(cpu|memory|ephemeral-storage|hugepages-.*)$/.test(name))
       yield invalid(at, name, 'must be a node allocatable resource name');
-    if (parseQuantity(multiplier).nanos <= 0n)
-      yield invalid(`${at}.allocationMultiplier`, multiplier, 'must be positive');
-    if (key === '') yield invalid(`${at}.capacityKey`, key, 'capacityKey must not be an empty string');
-    else if (key !== undefined && !Object.hasOwn(capacity, key))
-      yield fieldNotFound(`${at}.capacityKey`, key);
+    if (mapping === undefined) {
+      if (overhead === undefined) yield required(at, 'at least one of mapping or overhead must be set');
+      continue;
+    }
+    yield* exactlyOne(`${at}.mapping`, mapping, ['capacityKey', 'deviceMultiplier']);
+    const { capacityKey: key, capacityMultiplier, deviceMultiplier } = mapping;
+    if (key !== undefined && !Object.hasOwn(capacity, key))
+      yield fieldNotFound(`${at}.mapping.capacityKey`, key);
+    for (const [field, factor] of Object.entries({ capacityMultiplier, deviceMultiplier }))
+      if (factor !== undefined && parseQuantity(factor).nanos <= 0n)
+        yield invalid(`${at}.mapping.${field}`, factor, 'must be positive');
   }
 }
 
@@ -209,9 +227,10 @@ function countOf({ bools, ints, strings, versions }: DeviceAttribute): number {
   return Math.max(1, [bools, ints, strings, versions].flatMap<unknown>((items) => items ?? []).length);
 }
 
-const SEMVER_PART = String.raw`(0|[1-9]\d*|\d*[a-zA-Z-][0-9a-zA-Z-]*)`;
+const NUMBER = String.raw`(0|[1-9]\d{0,17})`;
+const SEMVER_PART = String.raw`(${NUMBER}|\d*[a-zA-Z-][0-9a-zA-Z-]*)`;
 const SEMVER = new RegExp(
-  String.raw`^(0|[1-9]\d*)\.(0|[1-9]\d*)\.(0|[1-9]\d*)(-${SEMVER_PART}(\.${SEMVER_PART})*)?(\+[0-9a-zA-Z-]+(\.[0-9a-zA-Z-]+)*)?$`,
+  String.raw`^${NUMBER}\.${NUMBER}\.${NUMBER}(-${SEMVER_PART}(\.${SEMVER_PART})*)?(\+[0-9a-zA-Z-]+(\.[0-9a-zA-Z-]+)*)?$`,
 );
 
 function* validateAttribute(attribute: DeviceAttribute, path: string): Errors {
@@ -233,82 +252,13 @@ function attributeText(text: string, path: string): Errors {
 }
 
 function* attributeVersion(text: string, path: string): Errors {
-  if (!SEMVER.test(text)) yield invalid(path, text, 'must be a string compatible with semver.org spec 2.0.0');
+  if (!SEMVER.test(text))
+    yield invalid(
+      path,
+      text,
+      'must be a string compatible with semver.org spec 2.0.0, with at most 18 digits in numbers',
+    );
   yield* attributeText(text, path);
-}
-
-function* validatePolicy(policy: CapacityRequestPolicy, path: string, total: Quantity): Errors {
-  const { validValues = [], validRange, default: standard } = policy;
-  if (validValues.length > 0 && validRange !== undefined) {
-    const why =
-      'exactly one policy can be specified, cannot specify "validValues" and "validRange" at the same time';
-    yield forbidden(path, why);
-  } else if (validValues.length > 0) {
-    if (standard === undefined) yield required(`${path}.default`, 'required when validValues is defined');
-    else yield* validateValues(validValues, `${path}.validValues`, { total, standard });
-  } else if (validRange !== undefined) {
-    if (standard === undefined) yield required(`${path}.default`, 'required when validRange is defined');
-    else yield* validateRange(validRange, `${path}.validRange`, { total, standard });
-  }
-}
-
-interface Amounts {
-  /** The whole capacity of the device. */
-  readonly total: Quantity;
-  /** The default for a request that specifies no amount. */
-  readonly standard: Quantity;
-}
-
-function* validateValues(values: readonly Quantity[], path: string, { total, standard }: Amounts): Errors {
-  for (const [index, value] of values.entries()) {
-    const previous = values[index - 1];
-    if (previous !== undefined && compareQuantities(previous, value) > 0)
-      yield invalid(`${path}[${index}]`, value, 'values must be sorted in ascending order');
-  }
-  yield* check.set(values, path, VALID_VALUES_MAX, {
-    *check(value, at) {
-      if (compareQuantities(value, total) > 0)
-        yield invalid(at, value, `option is larger than capacity value: ${total}`);
-    },
-    // Values that round up to the same integer count as duplicates.
-    key: (value) => String((parseQuantity(value).nanos + NANOS - 1n) / NANOS),
-  });
-  if (!values.some((value) => compareQuantities(value, standard) === 0))
-    yield invalid(path, standard, 'default value is not valid according to the requestPolicy');
-}
-
-const NANOS = 1_000_000_000n;
-
-function* validateRange(
-  range: CapacityRequestPolicyRange,
-  path: string,
-  { total, standard }: Amounts,
-): Errors {
-  const { min, max, step } = range;
-  const isMore = (a: Quantity, b: Quantity) => compareQuantities(a, b) > 0;
-  if (min === undefined) {
-    yield required(`${path}.min`, 'required when validRange is defined');
-    return;
-  }
-  if (isMore(min, total)) yield invalid(`${path}.min`, min, `min is larger than capacity value: ${total}`);
-  if (isMore(min, standard)) yield invalid(`${path}.min`, standard, `default is less than min: ${min}`);
-  if (max !== undefined) {
-    if (isMore(min, max)) yield invalid(`${path}.max`, min, `min is larger than max: ${max}`);
-    if (isMore(max, total)) yield invalid(`${path}.max`, max, `max is larger than capacity value: ${total}`);
-    if (isMore(standard, max)) yield invalid(`${path}.max`, standard, `default is more than max: ${max}`);
-  }
-  if (step === undefined) return;
-  const nanos = (amount: Quantity) => parseQuantity(amount).nanos;
-  if (nanos(step) <= 0n) {
-    yield invalid(`${path}.step`, step, 'must be greater than zero');
-    return;
-  }
-  const first = addQuantities(min, step);
-  if (isMore(first, total))
-    yield invalid(`${path}.step`, step, `one step ${first} is larger than capacity value: ${total}`);
-  for (const value of max === undefined ? [standard] : [standard, max])
-    if ((nanos(value) - nanos(min)) % nanos(step) !== 0n)
-      yield invalid(`${path}.step`, value, `value is not a multiple of a given step (${step}) from (${min})`);
 }
 
 function* validateCounterSet({ name, counters }: CounterSet, path: string): Errors {
@@ -319,11 +269,14 @@ function* validateCounterSet({ name, counters }: CounterSet, path: string): Erro
 function* validateConsumption({ counterSet, counters }: DeviceCounterConsumption, path: string): Errors {
   yield* requiredAs(dnsLabel, `${path}.counterSet`, counterSet);
   yield* validateCounters(counters, `${path}.counters`);
+  for (const [name, counter] of Object.entries(counters ?? {}))
+    yield* exactlyOne(`${path}.counters[${name}]`, counter, ['value', 'valueFrom']);
 }
 
-function* validateCounters(counters: Record<string, Counter> | undefined, path: string): Errors {
+function* validateCounters(counters: Record<string, CounterRequirement> | undefined, path: string): Errors {
   const names = Object.keys(counters ?? {});
   if (names.length === 0) yield required(path);
   else if (names.length > COUNTERS_MAX) yield tooMany(path, names.length, COUNTERS_MAX);
   else for (const name of names) yield* dnsLabel(path, name);
+  for (const name of names) yield* check.amount(counters?.[name]?.value, `${path}[${name}].value`);
 }

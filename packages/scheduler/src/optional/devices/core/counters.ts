@@ -45,7 +45,7 @@ export class Counters {
 
 function change(left: Map<string, bigint>, { consumesCounters = [] }: AnyDevice, sign: bigint): void {
   for (const { counterSet, counters } of consumesCounters)
-    for (const [name, { value }] of Object.entries(counters)) {
+    for (const [name, { value = '0' }] of Object.entries(counters)) {
       const key = `${counterSet}/${name}`;
       left.set(key, (left.get(key) ?? 0n) + sign * parseQuantity(value).nanos);
     }
