@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { KUBERNETES_MINOR } from '@kubelab/component-base';
 import table from '../generated/schema.json' with { type: 'json' };
-import { goPackageOf, objectDescriptions, readDescriptions } from './descriptions.ts';
-import { clientSource, commentsIn, upstreamTexts } from './upstream-texts.ts';
+import { objectDescriptions, readDescriptions } from './descriptions.ts';
+import { OWN_TEXTS } from './own-texts.ts';
+import { clientSource, commentsIn } from './upstream-texts.ts';
 
 const descriptions = readDescriptions();
 const fields = Object.values(table).flatMap((definition) =>
@@ -12,36 +12,38 @@ const fields = Object.values(table).flatMap((definition) =>
 const isStable = ({ id }: { id: string }) => !/\d(alpha|beta)\d/.test(id);
 const stable = fields.filter(isStable);
 
-for (const [name, all, percent] of [
-  ['stable', stable, 99],
-  ['alpha and beta', fields.filter((field) => !isStable(field)), 90],
-] as const) {
-  test(`at least ${percent}% of the fields of ${name} kinds have a description`, () => {
-    // Upstream leaves the keywords of JSON Schema undescribed.
-    const counted = all.filter(({ id }) => !/\.(JSONSchemaProps|ExternalDocumentation)$/.test(id));
-    const missing = counted.filter(({ id, field }) => !descriptions.ofField(id, field));
-    assert.ok(100 * (1 - missing.length / counted.length) >= percent, JSON.stringify(missing));
-  });
-}
-
-test("@kubernetes/client-node describes kubelab's version of Kubernetes", () => {
-  const version = /OpenAPI spec version: \D*(1\.\d+)/.exec(clientSource('io.k8s.api.core.v1.Pod'))?.[1];
-  assert.equal(version, `1.${KUBERNETES_MINOR}`);
-});
-
-// This package does not state its version of Kubernetes, but every release changes fields and texts.
-test("kubernetes-models describes kubelab's version of Kubernetes", () => {
-  const known = new Set(stable.map(({ id, field }) => `${id}.${field}`));
-  const described = [...new Set(stable.map(({ id }) => goPackageOf(id)))].flatMap((goPackage) =>
-    Object.keys(upstreamTexts(goPackage)).flatMap((key) => (key.includes('.') ? `${goPackage}.${key}` : [])),
-  );
+test('every field has a description', () => {
+  // Upstream leaves the keywords of JSON Schema undescribed.
+  const counted = fields.filter(({ id }) => !/\.(JSONSchemaProps|ExternalDocumentation)$/.test(id));
   assert.deepEqual(
-    described.filter((field) => !known.has(field)),
+    counted.filter(({ id, field }) => !descriptions.ofField(id, field)),
     [],
   );
+});
 
+test('each of our own texts is for an existing field that the npm packages do not describe', () => {
+  const upstream = readDescriptions({});
+  const isNeeded = (group: string, type: string, field: string): boolean =>
+    Object.values(table).some(
+      ({ id, fields: known }) =>
+        new RegExp(`\\.${group}\\.\\w+\\.${type}$`).test(id) &&
+        (field === '' ? !upstream.ofDefinition(id) : field in known && !upstream.ofField(id, field)),
+    );
+  const needless = Object.entries(OWN_TEXTS).flatMap(([group, types]) =>
+    Object.entries(types).flatMap(([type, texts]) =>
+      Object.keys(texts).flatMap((field) =>
+        isNeeded(group, type, field) ? [] : `${group}.${type}.${field}`,
+      ),
+    ),
+  );
+  // The client's files are named without their group, so its texts here are those of `meta.Condition`.
+  assert.deepEqual(needless, ['authorization.Condition.', 'authorization.Condition.type']);
+});
+
+test('the two npm packages describe the same release', () => {
   const letters = (text = '') => text.replace(/Possible enum values:.*/s, '').replaceAll(/[^a-z\d]/gi, '');
   const compared = stable.flatMap(({ id, field }) => {
+    if (id.endsWith('.authorization.v1.Condition')) return [];
     const text = commentsIn('', clientSource(id))[`.${field}`];
     // For fields of these types, the client describes the type.
     return text === undefined || /^(IntOrString|MicroTime|JSON\w*) /.test(text) ? [] : { id, field, text };

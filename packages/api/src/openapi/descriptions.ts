@@ -1,4 +1,5 @@
 /** Descriptions for `kubectl explain`. Each OpenAPI document rereads them, so they do not stay in memory. */
+import { OWN_TEXTS } from './own-texts.ts';
 import type { Descriptions } from './schemas.ts';
 import { type Texts, upstreamTexts } from './upstream-texts.ts';
 
@@ -15,26 +16,33 @@ const QUANTITY_TEXT =
 
 export const goPackageOf = (id: string): string => id.slice(0, id.lastIndexOf('.'));
 
+/** A version that lacks a text takes it from the first of these that has it. */
+const OTHER_VERSIONS = ['v1', 'v1beta2', 'v1beta1'];
+
 /** Returns a lookup that reads the descriptions of each API version on first use. */
-export function readDescriptions(): Descriptions {
+export function readDescriptions(ownTexts = OWN_TEXTS): Descriptions {
   const read = new Map<string, Texts>();
-  const textOf = (id: string, suffix = ''): string | undefined => {
-    const goPackage = goPackageOf(id);
-    let texts = read.get(goPackage);
-    if (texts === undefined) read.set(goPackage, (texts = upstreamTexts(goPackage)));
-    const stable = id.replace(/(alpha|beta)\d+\./, '.');
-    // Alpha and beta versions lack some texts that the stable version has.
-    return (
-      texts[id.slice(goPackage.length + 1) + suffix] ?? (stable === id ? undefined : textOf(stable, suffix))
-    );
+  const textOf = (id: string, field = ''): string | undefined => {
+    const [type = '', version = '', ...reversed] = id.split('.').reverse();
+    const own = ownTexts[reversed[0] ?? '']?.[type]?.[field];
+    if (own !== undefined) return own;
+
+    const group = reversed.reverse().join('.');
+    for (const candidate of [version, ...OTHER_VERSIONS]) {
+      const text = read.getOrInsertComputed(`${group}.${candidate}`, upstreamTexts)[
+        field ? `${type}.${field}` : type
+      ];
+      if (text !== undefined) return text;
+    }
+    return undefined;
   };
   const commonText = (id: string, field: string): string | undefined => {
-    if (field === 'metadata') return textOf(`${ANY_OBJECT}${id.endsWith('List') ? 'List' : ''}`, '.metadata');
-    return field === 'apiVersion' || field === 'kind' ? textOf(STATUS, `.${field}`) : undefined;
+    if (field === 'metadata') return textOf(`${ANY_OBJECT}${id.endsWith('List') ? 'List' : ''}`, 'metadata');
+    return field === 'apiVersion' || field === 'kind' ? textOf(STATUS, field) : undefined;
   };
   return {
     ofDefinition: (id) => (id === QUANTITY ? QUANTITY_TEXT : textOf(id)),
-    ofField: (id, field) => textOf(id, `.${field}`) ?? commonText(id, field),
+    ofField: (id, field) => textOf(id, field) ?? commonText(id, field),
   };
 }
 
