@@ -53,7 +53,10 @@ test("Ingresses get the node's new address after a restart", async () => {
 
 test("an installed ingress-nginx is neither completed nor deleted, and the user's Secret keeps its namespace", async () => {
   const installed = cluster();
-  installed.client.seed(IngressClass, { metadata: { name: 'nginx' }, spec: {} });
+  installed.client.seed(IngressClass, {
+    metadata: { name: 'nginx' },
+    spec: { controller: 'k8s.io/ingress-nginx' },
+  });
   for (const ingress of [true, false]) {
     await installed.sync({ ingress });
     assert.deepEqual(installed.names(), ['nginx']);

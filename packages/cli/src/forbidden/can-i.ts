@@ -76,7 +76,7 @@ export async function whyCanI(
   );
   const notes = [...question.notes, ...(await accountNotes(as, namespace, readerOf(client)))];
   return {
-    allowed: must(status).allowed,
+    allowed: must(status).allowed === true,
     ...explainAccess(policy, user, { ...question, notes }, must(status)),
   };
 }

@@ -10,10 +10,8 @@ const TOPOLOGY = `The topology manager has no options. ${CONFIG} \`topologyManag
 const SELINUX = 'Volumes are not relabeled or mounted with an SELinux context.';
 
 export const FEATURE_GAPS: Readonly<Record<string, string>> = {
-  AggregatedDiscoveryRemoveBetaType: 'Aggregated discovery is still served as `v2beta1` too.',
   APIResponseCompression: 'Only OpenAPI documents are compressed.',
   APIServerIdentity: 'API servers have no identity Lease in `kube-system`.',
-  APIServerTracing: '`--tracing-config-file` is rejected. Use `kubelab trace` instead.',
   ClientsAllowCARotation: 'Components read the CA file of their kubeconfig only when they start.',
   ComponentFlagz: 'Only API servers serve `/flagz`.',
   ComponentStatusz: 'Only API servers serve `/statusz`.',
@@ -30,9 +28,7 @@ export const FEATURE_GAPS: Readonly<Record<string, string>> = {
   KubeletSeparateDiskGC: 'There are no `containerfs` eviction signals.',
   KubeletServiceAccountTokenForCredentialProviders:
     'Image credential providers get no service account tokens.',
-  KubeletTracing: `${CONFIG} \`tracing\`.`,
   MutableCSINodeAllocatableCount: 'The kubelet does not refresh the volume limit in a CSINode periodically.',
-  NodeSwap: `Containers with a memory limit never use swap. ${CONFIG} \`memorySwap\`.`,
   SELinuxChangePolicy: SELINUX,
   SELinuxMountReadWriteOncePod: SELINUX,
   StaleControllerConsistencyDaemonSet: STALE,
@@ -43,13 +39,10 @@ export const FEATURE_GAPS: Readonly<Record<string, string>> = {
     'Issuers are reached directly. The API server logs a warning if `egressSelectorType` is set.',
   StructuredAuthenticationConfigurationJWKSMetrics:
     'There are no metrics about fetching the keys of JWT issuers.',
-  SystemdWatchdog: 'The kubelet does not notify systemd.',
   TopologyManagerPolicyBetaOptions: TOPOLOGY,
   TopologyManagerPolicyOptions: TOPOLOGY,
   UnauthenticatedHTTP2DOSMitigation: 'HTTP/2 connections stay open after an unauthenticated request.',
   UnknownVersionInteroperabilityProxy:
     'API servers do not proxy to each other, and `--peer-ca-file` is rejected.',
-  WinDSR: WINDOWS,
   WindowsGracefulNodeShutdown: WINDOWS,
-  WinOverlay: WINDOWS,
 };

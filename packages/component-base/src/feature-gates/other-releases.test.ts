@@ -11,9 +11,9 @@ function parse(...words: string[]) {
 
 test('a gate from another Kubernetes release is ignored with a warning if its value matches how kubelab behaves', () => {
   const mixed = parse(
-    '--feature-gates=ValidatingAdmissionPolicy=true,WatchList=false,SecurityContextDeny=false',
+    '--feature-gates=ValidatingAdmissionPolicy=true,EnvFiles=false,SecurityContextDeny=false',
   );
-  assert.deepEqual(mixed.gates, ['WatchList=false']);
+  assert.deepEqual(mixed.gates, ['EnvFiles=false']);
   assert.equal(mixed.warnings.length, 2);
   assert.deepEqual(parse('--feature-gates', 'kube:JobPodFailurePolicy=True').gates, []);
   assert.deepEqual(parse('--feature-gates=WatchListClient=false').gates, []);
@@ -28,10 +28,10 @@ test('misspelled gates and unsupported settings are still rejected', () => {
     assert.throws(() => parse(`--feature-gates=${setting}`), /unrecognized feature gate/);
 });
 
-test('SidecarContainers is accepted without a warning, and gates may have the "kube:" prefix', () => {
-  assert.deepEqual(parse('--feature-gates=SidecarContainers=true'), {
-    gates: ['SidecarContainers=true'],
+test('UserNamespacesSupport is accepted without a warning, and gates may have the "kube:" prefix', () => {
+  assert.deepEqual(parse('--feature-gates=UserNamespacesSupport=true'), {
+    gates: ['UserNamespacesSupport=true'],
     warnings: [],
   });
-  assert.equal(new FeatureGates(['kube:WatchList=false']).enabled('WatchList'), false);
+  assert.equal(new FeatureGates(['kube:EnvFiles=false']).enabled('EnvFiles'), false);
 });
