@@ -24,7 +24,9 @@ const TITLES = {
   FieldValueNotSupported: 'Unsupported value',
   FieldValueForbidden: 'Forbidden',
   FieldValueTooLong: 'Too long',
+  FieldValueTooShort: 'Too short',
   FieldValueTooMany: 'Too many',
+  FieldValueTooFew: 'Too few',
   FieldValueTypeInvalid: 'Invalid value',
   InternalError: 'Internal error',
 };
@@ -34,6 +36,7 @@ const WITHOUT_VALUE: ReadonlySet<FieldErrorType> = new Set([
   'FieldValueRequired',
   'FieldValueForbidden',
   'FieldValueTooLong',
+  'FieldValueTooShort',
   'InternalError',
 ]);
 
@@ -75,6 +78,21 @@ export function tooMany(field: string, count: number, countMax: number): FieldEr
     field,
     badValue: count,
     detail: `must have at most ${countMax} ${unit}`,
+  };
+}
+
+export function tooShort(field: string, lengthMin: number): FieldError {
+  const unit = lengthMin === 1 ? 'character' : 'characters';
+  return { type: 'FieldValueTooShort', field, detail: `must be at least ${lengthMin} ${unit}` };
+}
+
+export function tooFew(field: string, count: number, countMin: number): FieldError {
+  const unit = countMin === 1 ? 'item' : 'items';
+  return {
+    type: 'FieldValueTooFew',
+    field,
+    badValue: count,
+    detail: `must have at least ${countMin} ${unit}`,
   };
 }
 

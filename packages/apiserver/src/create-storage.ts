@@ -14,7 +14,7 @@ import { sharedLease } from './store/shared-lease.ts';
 import type { Store } from './store/store.ts';
 import { withStoredVersions } from './versions/built-in.ts';
 import { GatedRules } from './versions/gated-rules.ts';
-import { enabledResources } from './versions/runtime-config.ts';
+import { enabledResources, withoutSubresources } from './versions/runtime-config.ts';
 
 /**
  * Writes to these API groups need an authorization check that is implemented in an optional part. If that
@@ -34,7 +34,9 @@ export function createStorage(store: Store, context: Context<ApiServerFlags>): S
   const unguarded = GUARDED_GROUPS.filter((group) => !PARTS.some((part) => part.guardedGroup === group));
   const enabled = enabledResources(flags['runtime-config']).filter(({ group }) => !unguarded.includes(group));
   const gated = new GatedRules(features);
-  const published = withStoredVersions(gated.served(enabled));
+  const published = withStoredVersions(gated.served(enabled)).map((resource) =>
+    withoutSubresources(resource, flags['disable-pod-subresources']),
+  );
   const builtIn = [
     ...withOwnRules(published),
     ...(flags.envtest || !flags['built-in-metrics-api'] ? [] : METRICS_RESOURCES),

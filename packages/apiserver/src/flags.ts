@@ -4,6 +4,9 @@ import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { reviewVersionFlag } from './core/review-version.ts';
 import { PARTS } from './optional/parts.ts';
 
+const OPTIONAL_POD_SUBRESOURCES =
+  'attach dynamic ephemeralcontainers eviction exec log portforward proxy resize'.split(' ');
+
 /**
  * Flag names match upstream's. Only `--grpc-port`, `--envtest`, `--tracing`, `--built-in-metrics-api`,
  * `--etcd-startup-timeout`, `--etcd-fallback-servers` and `--member-logs-endpoint` are specific to kubelab.
@@ -76,6 +79,17 @@ const OWN_FLAGS = {
     type: 'list',
     default: [],
     description: 'API versions to turn on or off, such as api/beta=true or batch/v1=false',
+  },
+  'disable-pod-subresources': {
+    type: 'list',
+    default: [],
+    description: 'subresources of pods that are not served, such as exec,attach',
+    check: (names) =>
+      names
+        .flatMap((text) => text.split(','))
+        .every((name) => name === '' || OPTIONAL_POD_SUBRESOURCES.includes(name))
+        ? undefined
+        : `valid values are: ${OPTIONAL_POD_SUBRESOURCES.join(', ')}`,
   },
   ...featureGatesFlag,
   envtest: {

@@ -69,6 +69,7 @@ const GROUPS: readonly Group[] = [
       'etcd-servers-overrides': '',
     },
   },
+  { why: 'objects are stored without compression', flags: { 'storage-compression-config': '' } },
   {
     why: 'the timeouts and intervals of requests to etcd cannot be changed',
     flags: {
@@ -117,7 +118,7 @@ const GROUPS: readonly Group[] = [
     why: `this server implements Kubernetes 1.${KUBERNETES_MINOR} and cannot emulate another version`,
     flags: {
       'emulated-version': `1.${KUBERNETES_MINOR}|kube=1.${KUBERNETES_MINOR}`,
-      'min-compatibility-version': `1.${KUBERNETES_MINOR}|kube=1.${KUBERNETES_MINOR}`,
+      'min-compatibility-version': `1.${KUBERNETES_MINOR - 1}|kube=1.${KUBERNETES_MINOR - 1}`,
       'emulation-forward-compatible': 'false',
       'runtime-config-emulation-forward-compatible': 'false',
     },

@@ -30,6 +30,7 @@ const readOnceSameSize: Formula = ([size = 0]) => ({ cost: traversal(size), size
 const readTwice: Formula = ([size = 0]) => ({ cost: traversal(size * 2) });
 const readSmaller: Formula = ([a = 0, b = 0]) => ({ cost: traversal(Math.min(a, b)) });
 const perItem: Formula = ([size = 0]) => ({ cost: size });
+const partOfUrl: Formula = ([size = 0]) => ({ cost: 1, size });
 const joined: Formula = ([a = 0, b = 0]) => ({ cost: traversal(a + b), size: a + b });
 const pattern: Formula = ([text = 0, regex = 0]) => ({
   cost: traversal(text + 1) * Math.ceil(regex * PER_PATTERN_CHARACTER),
@@ -60,6 +61,13 @@ const BY_FUNCTION: Readonly<Record<string, Formula>> = {
   cidr: readOnce,
   find: pattern,
   findAll: pattern,
+  getEscapedPath: ([size = 0]) => ({ cost: 1, size: size * 3 }),
+  getHost: partOfUrl,
+  getHostname: partOfUrl,
+  getPort: partOfUrl,
+  getQuery: partOfUrl,
+  getScheme: partOfUrl,
+  includes: perItem,
   indexOf: perItem,
   'ip.isCanonical': readTwice,
   ip: readOnce,

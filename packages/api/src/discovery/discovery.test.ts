@@ -20,14 +20,14 @@ interface Entry {
 }
 
 function entriesOf(base: 'core' | 'apis'): Entry[] {
-  const { items } = aggregatedDiscovery(base, 'v2') as Discovery;
+  const { items } = aggregatedDiscovery(base) as Discovery;
   return items.flatMap((item) => item.versions.flatMap((v) => v.resources));
 }
 
 describe('aggregated discovery', () => {
   test('the core group has no name, and describes pods with everything that kubectl needs', () => {
-    const core = aggregatedDiscovery('core', 'v2beta1') as Discovery;
-    assert.equal(core.apiVersion, 'apidiscovery.k8s.io/v2beta1');
+    const core = aggregatedDiscovery('core') as Discovery;
+    assert.equal(core.apiVersion, 'apidiscovery.k8s.io/v2');
     assert.deepEqual(
       core.items.map((item) => item.metadata),
       [{}],

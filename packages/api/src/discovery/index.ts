@@ -62,15 +62,11 @@ export function apiResourceList(apiVersion: string, served: Served = resources):
  * Builds the aggregated discovery response (an APIGroupDiscoveryList) for `GET /api` if `base` is `core`, or
  * for `GET /apis` if it is `apis`.
  */
-export function aggregatedDiscovery(
-  base: 'core' | 'apis',
-  version: 'v2' | 'v2beta1',
-  served: Served = resources,
-): object {
+export function aggregatedDiscovery(base: 'core' | 'apis', served: Served = resources): object {
   const all: Group[] = base === 'core' ? [{ name: '', versions: ['v1'] }] : groupsOf(served);
   return {
     kind: 'APIGroupDiscoveryList',
-    apiVersion: `apidiscovery.k8s.io/${version}`,
+    apiVersion: 'apidiscovery.k8s.io/v2',
     metadata: {},
     items: all.map(({ name, versions }) => ({
       metadata: name === '' ? {} : { name },

@@ -27,6 +27,7 @@ const GROUP_PRIORITIES: Readonly<Record<string, number>> = {
   'internal.apiserver.k8s.io': 16_000,
   'resource.k8s.io': 15_900,
   'storagemigration.k8s.io': 15_800,
+  'lifecycle.k8s.io': 15_700,
   'metrics.k8s.io': 100,
 };
 const CUSTOM_GROUP_PRIORITY = 1000;
@@ -41,6 +42,7 @@ const VERSION_PRIORITIES: Readonly<Record<string, number>> = {
   'autoscaling/v2': 30,
   'flowcontrol.apiserver.k8s.io/v1': 21,
   'metrics.k8s.io/v1beta1': 100,
+  'scheduling.k8s.io/v1alpha3': 3,
 };
 
 /** Returns the `versionPriority` of a built-in group version. */

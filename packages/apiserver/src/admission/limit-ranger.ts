@@ -19,6 +19,11 @@ const ANNOTATION = 'kubernetes.io/limit-ranger';
 
 type Quantities = Readonly<Record<string, string | number>>;
 
+interface Resources {
+  readonly requests?: Quantities | undefined;
+  readonly limits?: Quantities | undefined;
+}
+
 /**
  * Sets the namespace's default requests and limits for containers, and checks the limits for pods and claims.
  */
@@ -43,8 +48,8 @@ export function limitRanger(lookup: Lookup): AdmissionPlugin {
       for (const range of rangesFor(attributes)) {
         const found = (range.spec?.limits ?? []).flatMap((item) =>
           isCore(attributes, 'pods')
-            ? podViolations(item, attributes.object as Pod)
-            : claimViolations(item, attributes.object as PersistentVolumeClaim),
+            ? podViolations(item, attributes.object as Pod, attributes.old as Pod | undefined)
+            : claimViolations(item, attributes.object as PersistentVolumeClaim, attributes.old),
         );
         if (found.length > 0)
           throw refused(attributes, found.length === 1 ? `${found[0]}` : `[${found.join(', ')}]`);
@@ -87,15 +92,22 @@ function setDefaults(pod: Pod, range: LimitRange): void {
   };
 }
 
-function podViolations(item: LimitRangeItem, pod: Pod): string[] {
-  if (item.type === 'Container') {
-    return [...pod.spec.containers, ...(pod.spec.initContainers ?? [])].flatMap(({ resources }) =>
-      violations(item, resources?.requests ?? {}, resources?.limits ?? {}),
-    );
-  }
-  if (item.type !== 'Pod') return [];
-  const seen: DeepReadonly<Pod> = pod;
-  return violations(item, asQuantities(podRequests(seen)), asQuantities(podLimits(seen)));
+function podViolations(item: LimitRangeItem, pod: Pod, old: Pod | undefined): string[] {
+  if (item.type === 'Pod') return violations(item, totalsOf(pod), old && totalsOf(old));
+  if (item.type !== 'Container') return [];
+
+  const before = new Map(old && containersOf(old).map(({ name, resources = {} }) => [name, resources]));
+  return containersOf(pod).flatMap(({ name, resources = {} }) =>
+    violations(item, resources, before.get(name)),
+  );
+}
+
+function containersOf({ spec }: Pod): Container[] {
+  return [...spec.containers, ...(spec.initContainers ?? [])];
+}
+
+function totalsOf(pod: DeepReadonly<Pod>): Resources {
+  return { requests: asQuantities(podRequests(pod)), limits: asQuantities(podLimits(pod)) };
 }
 
 function asQuantities(amounts: Readonly<Record<string, number>>): Quantities {
@@ -107,21 +119,34 @@ function asQuantities(amounts: Readonly<Record<string, number>>): Quantities {
   );
 }
 
+function isSame(a: string | number | undefined, b: string | number | undefined): boolean {
+  return a === undefined || b === undefined ? a === b : compareQuantities(a, b) === 0;
+}
+
+/** A resize is only checked for the resources that it changes, because the LimitRange may be newer. */
 function violations(
   { type, min, max, maxLimitRequestRatio }: LimitRangeItem,
-  requests: Quantities,
-  limits: Quantities,
+  { requests = {}, limits = {} }: Resources,
+  old: Resources | undefined,
 ): string[] {
+  const changed = (bounds: Quantities = {}) =>
+    Object.entries(bounds).filter(
+      ([name]) =>
+        old === undefined ||
+        !isSame(requests[name], old.requests?.[name]) ||
+        !isSame(limits[name], old.limits?.[name]),
+    );
+
   const found: string[] = [];
   const isLess = (a: string | number, b: string | number) => compareQuantities(a, b) < 0;
-  for (const [name, bound] of Object.entries(min ?? {})) {
+  for (const [name, bound] of changed(min)) {
     const head = `minimum ${name} usage per ${type} is ${bound}`;
     const [request, limit] = [requests[name], limits[name]];
     if (request === undefined) found.push(`${head}.  No request is specified`);
     else if (isLess(request, bound)) found.push(`${head}, but request is ${request}`);
     else if (limit !== undefined && isLess(limit, bound)) found.push(`${head}, but limit is ${limit}`);
   }
-  for (const [name, bound] of Object.entries(max ?? {})) {
+  for (const [name, bound] of changed(max)) {
     const head = `maximum ${name} usage per ${type} is ${bound}`;
     const [request, limit] = [requests[name], limits[name]];
     if (limit === undefined) found.push(`${head}.  No limit is specified`);
@@ -129,26 +154,32 @@ function violations(
     else if (request !== undefined && isLess(bound, request))
       found.push(`${head}, but request is ${request}`);
   }
-  for (const [name, bound] of Object.entries(maxLimitRequestRatio ?? {})) {
+  for (const [name, bound] of changed(maxLimitRequestRatio)) {
     const head = `${name} max limit to request ratio per ${type} is ${bound}`;
     const request = amount(requests[name]);
     const limit = amount(limits[name]);
-    if (request === 0) found.push(`${head}, but no request is specified or request is 0`);
-    else if (limit === 0) found.push(`${head}, but no limit is specified or limit is 0`);
-    else if (limit / request > amount(bound))
-      found.push(`${head}, but provided ratio is ${(limit / request).toFixed(6)}`);
+    if (request === 0n) found.push(`${head}, but no request is specified or request is 0`);
+    else if (limit === 0n) found.push(`${head}, but no limit is specified or limit is 0`);
+    else if (limit * amount(1) > request * amount(bound))
+      found.push(`${head}, but provided ratio is ${(Number(limit) / Number(request)).toFixed(6)}`);
   }
   return found;
 }
 
-function amount(quantity: string | number | undefined): number {
-  return quantity === undefined ? 0 : Number(parseQuantity(quantity).nanos) / 1e9;
+function amount(quantity: string | number | undefined): bigint {
+  return quantity === undefined ? 0n : parseQuantity(quantity).nanos;
 }
 
-/** Returns the claim's LimitRange violations. Only the storage request is checked. */
-function claimViolations({ type, min, max }: LimitRangeItem, claim: PersistentVolumeClaim): string[] {
+/** Returns the claim's LimitRange violations. Only a new or changed storage request is checked. */
+function claimViolations(
+  { type, min, max }: LimitRangeItem,
+  claim: PersistentVolumeClaim,
+  old: PersistentVolumeClaim | undefined,
+): string[] {
   if (type !== 'PersistentVolumeClaim') return [];
   const request = claim.spec?.resources?.requests?.['storage'];
+  if (request !== undefined && isSame(request, old?.spec?.resources?.requests?.['storage'])) return [];
+
   const found: string[] = [];
   for (const [bound, word, sign] of [
     [min?.['storage'], 'minimum', 1],

@@ -18,16 +18,25 @@ const DURATION = histogram(
   CALL,
   [0.005, 0.025, 0.1, 0.5, 1, 2.5, 10, 25],
 );
-const REJECTIONS = counter('apiserver_admission_webhook_rejection_count', 'Writes that a webhook rejected.', [
-  'error_type',
-  'name',
-  'operation',
-  'rejection_code',
-  'type',
-]);
+const REJECTION = ['error_type', 'name', 'operation', 'rejection_code', 'type'] as const;
+const REJECTIONS = counter(
+  'apiserver_admission_webhook_rejection_total',
+  'Writes that a webhook rejected.',
+  REJECTION,
+);
+const OLD_REJECTIONS = counter(
+  'apiserver_admission_webhook_rejection_count',
+  'Deprecated: use `apiserver_admission_webhook_rejection_total`.',
+  REJECTION,
+);
 const FAILED_OPEN = counter(
-  'apiserver_admission_webhook_fail_open_count',
+  'apiserver_admission_webhook_fail_open_total',
   'Failed webhook calls that were ignored.',
+  ['name', 'type'],
+);
+const OLD_FAILED_OPEN = counter(
+  'apiserver_admission_webhook_fail_open_count',
+  'Deprecated: use `apiserver_admission_webhook_fail_open_total`.',
   ['name', 'type'],
 );
 const CONDITIONS = {
@@ -95,17 +104,14 @@ export class AdmissionMetrics {
   }
 
   rejected(name: string, type: string, { operation }: Attributes, error: RejectionCause, code: number): void {
-    this.#metrics.add(REJECTIONS, {
-      error_type: error,
-      name,
-      operation,
-      rejection_code: Math.min(code, CODE_MAX),
-      type,
-    });
+    const labels = { error_type: error, name, operation, rejection_code: Math.min(code, CODE_MAX), type };
+    this.#metrics.add(REJECTIONS, labels);
+    this.#metrics.add(OLD_REJECTIONS, labels);
   }
 
   failedOpen(name: string, type: string): void {
     this.#metrics.add(FAILED_OPEN, { name, type });
+    this.#metrics.add(OLD_FAILED_OPEN, { name, type });
   }
 
   /** Records that a webhook's match conditions excluded the request or failed to evaluate. */

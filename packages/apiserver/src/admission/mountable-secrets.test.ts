@@ -18,11 +18,13 @@ test('a ServiceAccount that enforces its mountable Secrets allows only those tha
     spec: { serviceAccountName: 'strict', containers: [using('listed')], ...more },
   });
 
+  const unlisted = /pod references secrets \["other"\] which are not allowed because service account strict/;
   const env = [{ name: 'A', valueFrom: { secretKeyRef: { name: 'other', key: 'a' } } }];
   for (const [more, message] of [
-    [{ volumes: [{ name: 'v', secret: { secretName: 'other' } }] }, /volume with secret.secretName="other"/],
-    [{ containers: [using('other')] }, /container c with envFrom/],
-    [{ initContainers: [{ name: 'i', image: 'x', env }] }, /init container i with envVar A/],
+    [{ volumes: [{ name: 'v', secret: { secretName: 'other' } }] }, unlisted],
+    [{ volumes: [{ name: 'v', projected: { sources: [{ secret: { name: 'other' } }] } }] }, unlisted],
+    [{ containers: [using('other')] }, unlisted],
+    [{ initContainers: [{ name: 'i', image: 'x', env }] }, unlisted],
     [{ imagePullSecrets: [{ name: 'listed' }] }, /imagePullSecrets\[0\].name="listed" is not allowed/],
   ] as const) {
     const { code, json } = await api.ask(`POST ${NS}/pods`, { body: podWith(more) });

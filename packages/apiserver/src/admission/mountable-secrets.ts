@@ -1,58 +1,33 @@
-import type { Container, Pod, ServiceAccount } from '@kubelab/api';
+/** Enforces the annotation with which a ServiceAccount allows its pods only the Secrets that it lists. */
+import { type Pod, secretsOf, type ServiceAccount } from '@kubelab/api';
 
 const ENFORCE = 'kubernetes.io/enforce-mountable-secrets';
 
-/** Where a pod names a Secret, in the words of the error message. */
-type Use = readonly [place: string, secret: string | undefined];
-
 /**
- * Returns the reason to reject a pod whose ServiceAccount allows only the Secrets that it lists. As in
- * Kubernetes, projected volumes are not checked. With `isDebugged`, only the ephemeral containers are.
+ * Returns the reason to reject a pod, or undefined if it may use all of its Secrets. `old` is the stored pod
+ * when ephemeral containers are added, and only the Secrets that it lacks are checked.
  */
-export function unlistedSecret(
-  { spec }: Pod,
-  account: ServiceAccount,
-  isDebugged: boolean,
-): string | undefined {
+export function unlistedSecret(pod: Pod, account: ServiceAccount, old: Pod | undefined): string | undefined {
   const { name, annotations } = account.metadata;
   if (!/^(1|t|T|true|True|TRUE)$/.test(annotations?.[ENFORCE] ?? '')) return undefined;
-  const because = `is not allowed because service account ${name} does not reference that`;
+  const because = `not allowed because service account ${name} does not reference`;
 
-  const uses: Use[] = isDebugged
-    ? usesOf('ephemeral container', spec.ephemeralContainers)
-    : [
-        ...(spec.volumes ?? []).map(({ secret }): Use => ['volume with', secret?.secretName]),
-        ...usesOf('init container', spec.initContainers),
-        ...usesOf('container', spec.containers),
-      ];
-  const use = uses.find(([, secret]) => secret !== undefined && !isListed(account.secrets, secret));
-  if (use !== undefined) return `${use[0]} secret.secretName="${use[1]}" ${because} secret`;
+  const added = old === undefined ? mountedSecrets(pod) : mountedSecrets(pod).difference(mountedSecrets(old));
+  const unlisted = [...added.difference(namesOf(account.secrets))].toSorted();
+  if (unlisted.length > 0)
+    return `pod references secrets [${unlisted.map((one) => `"${one}"`).join(' ')}] which are ${because} them`;
+  if (old !== undefined) return undefined;
 
-  const pullSecrets = isDebugged ? [] : (spec.imagePullSecrets ?? []).map((secret) => secret.name ?? '');
-  const index = pullSecrets.findIndex((secret) => !isListed(account.imagePullSecrets, secret));
-  return index < 0
-    ? undefined
-    : `imagePullSecrets[${index}].name="${pullSecrets[index]}" ${because} imagePullSecret`;
+  const pullSecrets = (pod.spec.imagePullSecrets ?? []).map((secret) => secret.name ?? '');
+  const index = pullSecrets.findIndex((secret) => !namesOf(account.imagePullSecrets).has(secret));
+  if (index < 0) return undefined;
+  return `imagePullSecrets[${index}].name="${pullSecrets[index]}" is ${because} that imagePullSecret`;
 }
 
-function usesOf(
-  kind: string,
-  containers: readonly Pick<Container, 'name' | 'env' | 'envFrom'>[] = [],
-): Use[] {
-  return containers.flatMap(({ name, env = [], envFrom = [] }) => [
-    ...env.map(
-      (variable): Use => [
-        `${kind} ${name} with envVar ${variable.name} referencing`,
-        variable.valueFrom?.secretKeyRef?.name,
-      ],
-    ),
-    ...envFrom.map(({ secretRef }): Use => [`${kind} ${name} with envFrom referencing`, secretRef?.name]),
-  ]);
+function mountedSecrets(pod: Pod): Set<string> {
+  return secretsOf({ ...pod, spec: { ...pod.spec, imagePullSecrets: [] } });
 }
 
-function isListed(
-  list: readonly { readonly name?: string | undefined }[] | undefined,
-  secret: string,
-): boolean {
-  return list?.some(({ name = '' }) => name === secret) === true;
+function namesOf(references: readonly { readonly name?: string | undefined }[] = []): Set<string> {
+  return new Set(references.map(({ name = '' }) => name));
 }

@@ -28,8 +28,13 @@ function requiredFeatures({ spec }: Pod, { spec: old }: Pod): string[] {
     (container, index) =>
       !isSidecar(container) && !semanticEqual(container.resources, old.initContainers?.[index]?.resources),
   );
+  const resizesVolume = spec.volumes?.some(
+    ({ emptyDir }, index) =>
+      emptyDir?.medium === 'Memory' && emptyDir.sizeLimit !== old.volumes?.[index]?.emptyDir?.sizeLimit,
+  );
   return [
     ...(semanticEqual(spec.resources, old.resources) ? [] : ['InPlacePodLevelResourcesVerticalScaling']),
     ...(resizesInitContainer === true ? ['InPlacePodVerticalScalingInitContainers'] : []),
+    ...(resizesVolume === true ? ['InPlacePodVerticalScalingMemoryBackedVolumes'] : []),
   ];
 }

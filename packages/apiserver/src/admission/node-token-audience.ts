@@ -22,19 +22,20 @@ export async function checkTokenAudience(
     (pod.spec.volumes ?? []).map((volume) => names(volume, audience, pod, lookup)),
   );
   if (results.some((result) => result.status === 'fulfilled' && result.value)) return;
-  const problems = results.flatMap((result) =>
-    result.status === 'rejected' ? errorMessage(result.reason) : [],
-  );
-  if (problems.length > 0)
-    throw refused(attributes, `error validating audience "${audience}": ${aggregateMessages(problems)}`);
+
   const { user, name, namespace } = attributes;
   const verb = 'request-serviceaccounts-token-audience';
   const { allowed } = await authorizer.authorize(
     permission(user, verb, { resource: audience, namespace, name }),
   );
   if (allowed) return;
-  const why = `${user.name} is not authorized to request tokens for this audience`;
-  throw refused(attributes, `audience "${audience}" not found in pod spec volume, ${why}`);
+
+  const problems = results.flatMap((result) =>
+    result.status === 'rejected' ? errorMessage(result.reason) : [],
+  );
+  if (problems.length > 0)
+    throw refused(attributes, `error validating audience "${audience}": ${aggregateMessages(problems)}`);
+  throw refused(attributes, `${user.name} is not authorized to request tokens for audience "${audience}"`);
 }
 
 async function names(volume: Volume, audience: string, pod: Pod, lookup: Lookup): Promise<boolean> {

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { PLUGINS } from './plugins.ts';
 
 /**
- * The admission plugins of Kubernetes 1.36 in the order in which they run. Those in parentheses are off by
+ * The admission plugins of Kubernetes in the order in which they run. Those in parentheses are off by
  * default.
  */
 const UPSTREAM = `
@@ -13,10 +13,11 @@ const UPSTREAM = `
   StorageObjectInUseProtection PodGroupProtection (OwnerReferencesPermissionEnforcement) PersistentVolumeClaimResize RuntimeClass
   CertificateApproval CertificateSigning ClusterTrustBundleAttest CertificateSubjectRestriction DefaultIngressClass
   (DenyServiceExternalIPs) PodTopologyLabels NodeDeclaredFeatureValidator PodResizeValidator
-  MutatingAdmissionPolicy MutatingAdmissionWebhook ValidatingAdmissionPolicy ValidatingAdmissionWebhook ResourceQuota (AlwaysDeny)
+  MutatingAdmissionPolicy MutatingAdmissionWebhook ValidatingAdmissionPolicy AuthorizationConditionsEnforcer
+  ValidatingAdmissionWebhook ResourceQuota (AlwaysDeny)
 `;
 
-test('every admission plugin of Kubernetes 1.36 exists, in the same order and with the same default', () => {
+test('every admission plugin of Kubernetes exists, in the same order and with the same default', () => {
   assert.deepEqual(
     PLUGINS.map(({ name, isDefault }) => (isDefault ? name : `(${name})`)),
     // kubelab enables NodeRestriction, as kubeadm does.

@@ -139,6 +139,8 @@ export const PLUGINS: readonly Entry[] = [
     mutatingWebhooks({ ...deps, credentials: deps.configuration.mutatingCredentials }),
   ),
   on('ValidatingAdmissionPolicy', validatingPolicies),
+  // This plugin has nothing to enforce without the alpha feature ConditionalAuthorization.
+  on('AuthorizationConditionsEnforcer', () => alwaysAdmit),
   on('ValidatingAdmissionWebhook', (deps) =>
     validatingWebhooks({ ...deps, credentials: deps.configuration.validatingCredentials }),
   ),

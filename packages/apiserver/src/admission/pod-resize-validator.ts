@@ -1,4 +1,4 @@
-import { amountOf, Node, type Pod, podRequests } from '@kubelab/api';
+import { amountOf, Node, type Pod, podRequests, semanticEqual } from '@kubelab/api';
 import { type AdmissionPlugin, type Attributes, isCore, refused } from '../contracts/admission.ts';
 import type { Lookup } from '../objects/lookup.ts';
 
@@ -28,12 +28,20 @@ export async function nodeOf({ spec }: Pod, attributes: Attributes, lookup: Look
   return node;
 }
 
+function requestsOf({ spec }: Pod): object[] {
+  return [spec, ...(spec.initContainers ?? []), ...spec.containers].map(
+    ({ resources }) => resources?.requests ?? {},
+  );
+}
+
 function checkNode(pod: Pod, { metadata, status }: Node, attributes: Attributes): void {
   const os = metadata.labels?.['kubernetes.io/os'] ?? 'linux';
   if (os !== 'linux') {
     const why = `pod resize is only supported on linux nodes, node "${metadata.name}" is "${os}"`;
     throw refused(attributes, why, [{ reason: 'UnsupportedPlatform' }]);
   }
+  if (semanticEqual(requestsOf(pod), requestsOf(attributes.old as Pod))) return;
+
   const requests = podRequests(pod);
   const exceeded = ['cpu', 'memory'].flatMap((name) => {
     const requested = requests[name] ?? 0;

@@ -32,10 +32,10 @@ export function runtimeClassAdmission(lookup: Lookup): AdmissionPlugin {
     async validate(attributes) {
       if (!applies(attributes)) return;
       const pod = attributes.object as Pod;
-      const overhead = (await classOf(attributes, pod))?.overhead;
-      if (overhead !== undefined) {
-        if (!semanticEqual(overhead.podFixed ?? {}, pod.spec.overhead ?? {})) throw mismatch(attributes);
-      } else if (pod.spec.overhead !== undefined) {
+      const overhead = (await classOf(attributes, pod))?.overhead?.podFixed ?? {};
+      if (Object.keys(overhead).length > 0) {
+        if (!semanticEqual(overhead, pod.spec.overhead ?? {})) throw mismatch(attributes);
+      } else if (Object.keys(pod.spec.overhead ?? {}).length > 0) {
         const why = 'pod rejected: Pod Overhead set without corresponding RuntimeClass defined Overhead';
         throw refused(attributes, why);
       }

@@ -45,7 +45,11 @@ export function serviceAccountAdmission(deps: {
       const isNew = isCoreObject(attributes, 'pods') && attributes.operation === 'CREATE';
       const pod = attributes.object as Pod;
       if (!(isDebugged || isNew) || !pod.spec.serviceAccountName) return;
-      const why = unlistedSecret(pod, await accountOf(deps, attributes, pod), isDebugged);
+      const why = unlistedSecret(
+        pod,
+        await accountOf(deps, attributes, pod),
+        attributes.old as Pod | undefined,
+      );
       if (why !== undefined) throw refused(attributes, why);
     },
   };

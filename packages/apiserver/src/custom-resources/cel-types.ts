@@ -24,14 +24,28 @@ export const REQUEST_BYTES_MAX = 3 * 1024 * 1024;
 const TEXT_BYTES_MAX = REQUEST_BYTES_MAX - 2;
 const BYTES_PER_CHARACTER_MAX = 4;
 
-const RESOURCE: Schema = {
-  type: 'object',
-  properties: {
-    apiVersion: { type: 'string' },
-    kind: { type: 'string' },
-    metadata: { type: 'object', properties: { name: { type: 'string' }, generateName: { type: 'string' } } },
-  },
-};
+const NAME_LENGTH_MAX = 253;
+
+/** Returns the fields that every resource has. A schema can only shorten the limits of the names. */
+function resourceFields(schema: Schema): Schema {
+  const metadata = propertyOf(schema, 'metadata') ?? {};
+  const text = (field: string, lengthMax: number): Schema => ({
+    type: 'string',
+    maxLength: Math.min(lengthMax, propertyOf(metadata, field)?.maxLength ?? lengthMax),
+  });
+  const names = {
+    name: text('name', NAME_LENGTH_MAX),
+    generateName: text('generateName', NAME_LENGTH_MAX - 1),
+  };
+  return {
+    type: 'object',
+    properties: {
+      apiVersion: { type: 'string' },
+      kind: { type: 'string' },
+      metadata: { type: 'object', properties: names },
+    },
+  };
+}
 
 const known = new WeakMap<Schema, CelType | null>();
 
@@ -121,13 +135,14 @@ function describesNames(schema: Schema): boolean {
 }
 
 function objectType(schema: Schema, isResource: boolean): CelType {
+  const resource = isResource ? resourceFields(schema) : undefined;
   const field = (name: string): CelType | undefined => {
     const property = unescapeField(name);
     // A field named like a reserved word can be used unescaped where the syntax allows it, as in
     // `self.namespace`.
     if (escapeField(property) !== name && !(property === name && /^[a-z]+$/.test(name))) return undefined;
     const own = propertyOf(schema, property);
-    const ofResource = isResource ? propertyOf(RESOURCE, property) : undefined;
+    const ofResource = resource && propertyOf(resource, property);
     // Expressions can always access `metadata.name` and `metadata.generateName`. To access other metadata
     // fields, the schema must declare all of `apiVersion`, `kind`, `metadata.name` and
     // `metadata.generateName`.

@@ -7,8 +7,10 @@ import {
   ownValue,
   required,
   semanticEqual,
+  tooFew,
   tooLong,
   tooMany,
+  tooShort,
   typeInvalid,
 } from '@kubelab/api';
 import { isObject } from '@kubelab/api/server';
@@ -103,8 +105,7 @@ function* checkText(schema: Schema, value: string, path: string): Generator<Fiel
   const length = minLength === undefined && maxLength === undefined ? 0 : Array.from(value).length;
   const wrong = (detail: string): FieldError => invalid(shownPath(path), value, `${path} in body ${detail}`);
   if (maxLength !== undefined && length > maxLength) yield tooLong(shownPath(path), maxLength);
-  else if (minLength !== undefined && length < minLength)
-    yield wrong(`should be at least ${minLength} chars long`);
+  else if (minLength !== undefined && length < minLength) yield tooShort(shownPath(path), minLength);
   else if (pattern !== undefined && !compilePattern(pattern).matcher(value).find())
     yield wrong(`should match '${pattern}'`);
   if (format !== undefined && formatError(format, value)) yield wrongType(path, format, value);
@@ -143,9 +144,8 @@ function* checkList(
   const { minItems, maxItems } = schema;
   if (maxItems !== undefined && value.length > maxItems)
     yield tooMany(shownPath(path), value.length, maxItems);
-  if (minItems !== undefined && value.length < minItems) {
-    yield invalid(shownPath(path), value.length, `${path} in body should have at least ${minItems} items`);
-  }
+  if (minItems !== undefined && value.length < minItems)
+    yield tooFew(shownPath(path), value.length, minItems);
   const items = itemsOf(schema);
   if (items === undefined) return;
   const oldItem = correlatedItems(schema, old);
@@ -163,13 +163,8 @@ function* checkObject(
   const names = Object.keys(value);
   if (maxProperties !== undefined && names.length > maxProperties)
     yield tooMany(shownPath(path), names.length, maxProperties);
-  if (minProperties !== undefined && names.length < minProperties) {
-    yield invalid(
-      shownPath(path),
-      names.length,
-      `${path} in body should have at least ${minProperties} properties`,
-    );
-  }
+  if (minProperties !== undefined && names.length < minProperties)
+    yield tooFew(shownPath(path), names.length, minProperties);
   for (const name of schema.required ?? [])
     if (!Object.hasOwn(value, name)) yield required(childPath(path, name));
   const values = valuesOf(schema);

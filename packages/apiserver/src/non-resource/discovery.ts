@@ -30,23 +30,17 @@ export function discoveryRoutes(
    * The values of `served.version` and `aggregator.version` at the time when the cached documents were built.
    */
   let madeFor = '';
-  const aggregated = (
-    base: 'core' | 'apis',
-    version: 'v2' | 'v2beta1',
-    request: ApiRequest,
-  ): BodyResponse => {
+  const aggregated = (base: 'core' | 'apis', request: ApiRequest): BodyResponse => {
     const now = `${served.version} ${aggregator.version}`;
     if (madeFor !== now) documents.clear();
     madeFor = now;
-    const key = `${base} ${version}`;
-    const document = documents.getOrInsertComputed(key, () =>
-      aggregate(base, version, served.all, aggregator.remote),
+    const document = documents.getOrInsertComputed(base, () =>
+      aggregate(base, served.all, aggregator.remote),
     );
     return conditional(document, request);
   };
   const root = (base: 'core' | 'apis', plain: () => object) => (request: ApiRequest) => {
-    const version = aggregatedVersion(request.headers['accept']);
-    if (version !== undefined) return aggregated(base, version, request);
+    if (wantsAggregated(request.headers['accept'])) return aggregated(base, request);
     if (negotiate(request.headers['accept']) === undefined) throw errors.notAcceptable(acceptedTypes(true));
     return withHeaders(jsonBody(200, plain()), { vary: 'Accept' });
   };
@@ -70,26 +64,24 @@ export function discoveryRoutes(
 }
 
 interface Aggregated {
-  readonly contentType: string;
   readonly etag: string;
   readonly bytes: Buffer;
 }
 
 function aggregate(
   base: 'core' | 'apis',
-  version: 'v2' | 'v2beta1',
   served: readonly ServedResource[],
   remote: readonly RemoteVersion[],
 ): Aggregated {
-  const own = aggregatedDiscovery(base, version, served);
+  const own = aggregatedDiscovery(base, served);
   const document = base === 'core' ? own : withRemoteResources(own, remote);
   const bytes = Buffer.from(JSON.stringify(document));
   const etag = `"${createHash('sha512').update(bytes).digest('hex').toUpperCase()}"`;
-  const contentType = `application/json;g=apidiscovery.k8s.io;v=${version};as=APIGroupDiscoveryList`;
-  return { contentType, etag, bytes };
+  return { etag, bytes };
 }
 
-function conditional({ contentType, etag, bytes }: Aggregated, request: ApiRequest): BodyResponse {
+function conditional({ etag, bytes }: Aggregated, request: ApiRequest): BodyResponse {
+  const contentType = 'application/json;g=apidiscovery.k8s.io;v=v2;as=APIGroupDiscoveryList';
   const isKnown = request.headers['if-none-match'] === etag;
   const response = isKnown ? body(304, contentType, Buffer.alloc(0)) : body(200, contentType, bytes);
   return withHeaders(response, { etag, vary: 'Accept', 'cache-control': 'public' });
@@ -115,17 +107,15 @@ function listOf(apiVersion: string, served: readonly ServedResource[]): BodyResp
 }
 
 /**
- * Returns the version of aggregated discovery that the `Accept` header asks for. The first supported media
- * type decides. Returns undefined if that type is plain JSON, which selects legacy discovery.
+ * Whether the `Accept` header asks for aggregated discovery. The first supported media type decides, and
+ * plain JSON selects legacy discovery.
  */
-function aggregatedVersion(accept: string | undefined): 'v2' | 'v2beta1' | undefined {
-  for (const media of acceptedClauses(accept ?? '')) {
-    if (media.type !== 'application/json') continue;
-    if (media.params['as'] === undefined) return undefined;
-    const version = media.params['v'];
-    const isDiscovery =
-      media.params['as'] === 'APIGroupDiscoveryList' && media.params['g'] === 'apidiscovery.k8s.io';
-    if (isDiscovery && (version === 'v2' || version === 'v2beta1')) return version;
+function wantsAggregated(accept: string | undefined): boolean {
+  for (const { type, params } of acceptedClauses(accept ?? '')) {
+    if (type !== 'application/json') continue;
+    const { as, g, v } = params;
+    if (as === undefined) return false;
+    if (as === 'APIGroupDiscoveryList' && g === 'apidiscovery.k8s.io' && v === 'v2') return true;
   }
-  return undefined;
+  return false;
 }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
+import { KUBERNETES_MINOR } from '@kubelab/component-base';
 import { Harness } from '../testing/harness.ts';
 
 suite('zpages', () => {
@@ -31,7 +32,7 @@ suite('zpages', () => {
     assert.match((await api.ask('GET /statusz', { headers: yaml })).text, /^ +- \/statusz$/m);
     const old = await api.ask('GET /statusz', form('Statusz', 'v1alpha1'));
     assert.match(old.warnings[0] ?? '', /deprecated/);
-    assert.equal(old.json.emulationVersion, '1.36');
+    assert.equal(old.json.emulationVersion, `1.${KUBERNETES_MINOR}`);
     assert.equal((await api.ask('GET /statusz', { headers: { accept: 'application/json' } })).code, 406);
   });
 

@@ -65,7 +65,7 @@ export function flagzRoute(flags: Readonly<Record<string, string>>): NonResource
   };
 }
 
-/** Returns the emulated minor version, such as `1.36`. */
+/** Returns the emulated minor version, without the patch number. */
 function emulated(version: string): string {
   return version.split('.', 2).join('.');
 }

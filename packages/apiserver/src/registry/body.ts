@@ -41,7 +41,7 @@ export async function bodyAs<T extends object>(call: Call, definitionName: strin
 export async function patchOfBody(call: Call): Promise<Patch> {
   const patch = parsePatch(await call.request.body(), call.request.headers['content-type']);
   if (patch.kind === 'apply') {
-    const what = 'error strict decoding YAML: error converting YAML to JSON: yaml: unmarshal errors:';
+    const what = 'error strict decoding patch: error converting YAML to JSON: yaml: unmarshal errors:';
     const refuse = () => errors.badRequest([what, ...patch.duplicates].join('\n  '));
     checkUnknown(call, { unknown: [...patch.duplicates] }, refuse);
   }

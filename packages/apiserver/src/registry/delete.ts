@@ -4,6 +4,7 @@ import {
   isStatus,
   type KubeObject,
   queryBoolean,
+  type Status,
   successStatus,
 } from '@kubelab/api';
 import {
@@ -13,6 +14,7 @@ import {
   deletionWarnings,
   planDeletion,
 } from '@kubelab/api/server';
+import type { CacheEntry } from '../cache/entry.ts';
 import { listOptions } from '../core/list-options.ts';
 import { type Change, type Changed, nameOf } from '../objects/objects.ts';
 import type { Outcome } from '../request/messages.ts';
@@ -44,7 +46,12 @@ export async function deleteObject(call: Call, registry: Registry): Promise<Outc
   };
   // Omit `code` from the Status that a deletion returns.
   const { code: _, ...status } = successStatus(details);
-  return { kind: 'object', code: 200, object: status };
+  return { kind: 'object', code: 200, object: { ...status, metadata: versionOf(entry) } };
+}
+
+/** Returns the metadata of a Status that reports a write, so that a client can wait for its cache to show it. */
+export function versionOf({ revision }: CacheEntry): Status['metadata'] {
+  return { resourceVersion: String(revision) };
 }
 
 /** DELETE of a collection: deletes each matching object separately. */

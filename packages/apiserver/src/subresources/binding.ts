@@ -8,11 +8,13 @@ import {
   setCondition,
   successStatus,
 } from '@kubelab/api';
+import { validate } from '@kubelab/api/server';
 import { rfc3339 } from '@kubelab/component-base';
 import { served } from '../objects/lookup.ts';
 import { bodyAs } from '../registry/body.ts';
 import type { Call } from '../registry/call.ts';
 import { attributesOf } from '../registry/create.ts';
+import { versionOf } from '../registry/delete.ts';
 import type { Registry } from '../registry/registry.ts';
 import type { Outcome } from '../request/messages.ts';
 
@@ -36,25 +38,44 @@ export async function bindPod(call: Call, registry: Registry): Promise<Outcome> 
   };
   await admission.admit(attributes);
   await admission.validate(attributes);
-  await objects.updateFor(call, served(Pod), `${call.info.namespace}/${name}`, (current) => {
-    if (current === undefined) throw errors.notFound(Pod, name);
-    const pod = current.copy() as Pod;
-    checkBindable(pod, binding);
-    pod.spec.nodeName = node;
-    if (binding.metadata?.annotations)
-      pod.metadata.annotations = { ...pod.metadata.annotations, ...binding.metadata.annotations };
-    if (binding.metadata?.labels)
-      pod.metadata.labels = { ...pod.metadata.labels, ...binding.metadata.labels };
-    const condition = { type: 'PodScheduled', status: 'True' };
-    // Clear `nominatedNodeName`, which is irrelevant once the pod is bound.
-    const { nominatedNodeName: _, ...status } = pod.status ?? {};
-    pod.status = {
-      ...status,
-      conditions: setCondition(status.conditions, condition, rfc3339(objects.clock.now())),
-    };
-    return attributes.isDryRun ? { type: 'none' } : { type: 'put', object: pod };
-  });
-  return { kind: 'object', code: 201, object: successStatus(undefined, 201) };
+  const { entry } = await objects.updateFor(
+    call,
+    served(Pod),
+    `${call.info.namespace}/${name}`,
+    (current) => {
+      if (current === undefined) throw errors.notFound(Pod, name);
+      const pod = current.copy() as Pod;
+      checkBindable(pod, binding);
+      if (binding.metadata?.annotations) {
+        pod.metadata.annotations = { ...pod.metadata.annotations, ...binding.metadata.annotations };
+        checkAnnotations(pod, current.object);
+      }
+      pod.spec.nodeName = node;
+      if (binding.metadata?.labels)
+        pod.metadata.labels = { ...pod.metadata.labels, ...binding.metadata.labels };
+      const condition = { type: 'PodScheduled', status: 'True' };
+      // Clear `nominatedNodeName`, which is irrelevant once the pod is bound.
+      const { nominatedNodeName: _, ...status } = pod.status ?? {};
+      pod.status = {
+        ...status,
+        conditions: setCondition(status.conditions, condition, rfc3339(objects.clock.now())),
+      };
+      return attributes.isDryRun ? { type: 'none' } : { type: 'put', object: pod };
+    },
+  );
+  return {
+    kind: 'object',
+    code: 201,
+    object: { ...successStatus(undefined, 201), metadata: versionOf(entry) },
+  };
+}
+
+/** A binding may not change annotations in a way that an update of the pod could not. */
+function checkAnnotations(pod: Pod, old: KubeObject): void {
+  const problems = validate(served(Pod), pod, old).filter(({ field }) =>
+    field.startsWith('metadata.annotations'),
+  );
+  if (problems.length > 0) throw errors.invalid({ group: '', kind: 'Binding' }, '', problems);
 }
 
 function checkBindable(pod: Pod, binding: Binding & KubeObject): void {

@@ -18,10 +18,11 @@ import { attempt, rfc3339 } from '@kubelab/component-base';
 import { Admission } from '../contracts/admission.ts';
 import { podOf } from '../kubelet/locate.ts';
 import { type Lookup, served } from '../objects/lookup.ts';
+import type { Changed } from '../objects/objects.ts';
 import { bodyAs, isDryRun } from '../registry/body.ts';
 import { type Call, keyOfCall } from '../registry/call.ts';
 import { attributesOf } from '../registry/create.ts';
-import { checkPreconditions, deleteByKey } from '../registry/delete.ts';
+import { checkPreconditions, deleteByKey, versionOf } from '../registry/delete.ts';
 import { ownersAfterUpdate, withManagedFields } from '../registry/ownership.ts';
 import type { Registry } from '../registry/registry.ts';
 import type { Outcome } from '../request/messages.ts';
@@ -62,13 +63,17 @@ export async function evictPod(call: Call, registry: Registry, lookup: Lookup): 
   const preconditions = { uid, ...(goesUnready && { resourceVersion }), ...options.preconditions };
   try {
     if (budget !== undefined && !goesUnready) await spend(budget, pod, registry, isDry);
-    await deletePod(call, registry, { ...options, preconditions }, isDry);
+    const { entry } = await deletePod(call, registry, { ...options, preconditions }, isDry);
+    return {
+      kind: 'object',
+      code: 201,
+      object: { ...successStatus(undefined, 201), metadata: versionOf(entry) },
+    };
   } catch (error) {
     if (isStatus(error, 'Conflict') && goesUnready && options.preconditions?.resourceVersion === undefined)
       throw stillProcessing(budget);
     throw error;
   }
-  return { kind: 'object', code: 201, object: successStatus(undefined, 201) };
 }
 
 /**
@@ -86,7 +91,7 @@ async function deletePod(
   registry: Registry,
   options: DeleteOptions,
   isDry: boolean,
-): Promise<void> {
+): Promise<Changed> {
   const asDelete: Call = {
     ...call,
     subresource: undefined,
@@ -94,7 +99,7 @@ async function deletePod(
   };
   const marked = isDry ? { ...options, dryRun: ['All'] } : await markDisrupted(call, registry, options);
   // As in upstream, admission only runs for the eviction, and not again for the deletion.
-  await deleteByKey(asDelete, { ...registry, admission: new Admission([]) }, keyOfCall(call), marked);
+  return deleteByKey(asDelete, { ...registry, admission: new Admission([]) }, keyOfCall(call), marked);
 }
 
 const EVICTED = {
@@ -194,10 +199,13 @@ async function spend(
     const disrupted = status.disruptedPods ?? {};
     const left = status.disruptionsAllowed ?? 0;
     if (Object.keys(disrupted).length > DISRUPTED_PODS_MAX) {
+      const why = 'too many pending evictions not confirmed by PDB controller';
+      const message = `The disruption budget ${name} does not allow evicting pods currently: ${why}`;
       throw errors.forbidden(
         PodDisruptionBudget,
         name,
         `DisruptedPods map too big - too many evictions not confirmed by PDB controller`,
+        [{ reason: 'DisruptionBudget', message }],
       );
     }
     if (left <= 0) throw violation(changed, whyExhausted(changed));

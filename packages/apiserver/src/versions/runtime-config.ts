@@ -1,4 +1,4 @@
-/** `--runtime-config`: which versions of the published API are served. */
+/** `--runtime-config`: which versions and subresources of the published API are served. */
 import { everyResource, isPreview, type ServedResource } from '@kubelab/api/server';
 import { UsageError } from '@kubelab/component-base';
 
@@ -34,6 +34,15 @@ export function enabledResources(settings: readonly string[]): readonly ServedRe
     const byStage = stage === undefined ? undefined : wanted.get(stage);
     return wanted.get(nameOf(resource)) ?? wanted.get(resource.apiVersion) ?? byStage ?? !isPreview(resource);
   });
+}
+
+/** Removes the subresources of `--disable-pod-subresources`, and `dynamic`, which only alpha features use. */
+export function withoutSubresources(resource: ServedResource, ofPods: readonly string[]): ServedResource {
+  if (nameOf(resource) !== 'v1/pods') return resource;
+  const subresources = resource.subresources.filter(
+    ({ name }) => name !== 'dynamic' && !ofPods.includes(name),
+  );
+  return { ...resource, subresources };
 }
 
 const nameOf = ({ apiVersion, resource }: ServedResource): string => `${apiVersion}/${resource}`;

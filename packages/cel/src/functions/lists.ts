@@ -92,6 +92,10 @@ export const LISTS: readonly Overload[] = [
   declareMember('lastIndexOf(list(A), A) int', (list: List, item: CelValue) =>
     BigInt(list.findLastIndex((other) => isEqual(item, other))),
   ),
+  // A value that is not a list counts as a list of one item.
+  declareMember('includes(dyn, dyn) bool', (target: CelValue, item: CelValue) =>
+    includes(isList(target) ? target : [target], item),
+  ),
   declareMember('slice(list(A), int, int) list(A)', slice),
   declareMember('flatten(list(list(A))) list(A)', flatten),
   declareMember('flatten(list(dyn), int) list(dyn)', flatten),
