@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { existsSync, globSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { test } from 'node:test';
+import { KUBERNETES_MINOR } from '@kubelab/component-base';
 import { documentPaths, read, ROOT } from './excerpts.ts';
 
 const INDEX = 'docs/README.md';
@@ -40,6 +41,21 @@ test('the README has fewer than 1,000 words and 40 links, and starts with npm st
   assert.ok(wordCount < 1000, `it has ${wordCount} words`);
   assert.ok(linkCount < 40, `it has ${linkCount} links`);
   assert.match(readme.split('\n', 12).join('\n'), /^npm start .*\nnpm test /m);
+});
+
+test('the pages that state the version of Kubernetes state the current one', () => {
+  const pages = [
+    'access',
+    'envtest',
+    'kubectl',
+    'reference/feature-gates',
+    'reference/nodes',
+    'reference/unimplemented',
+  ];
+  const outdated = ['README.md', DIFFERENCES, ...pages.map((name) => `docs/${name}.md`)].filter(
+    (page) => !new RegExp(`(Kubernetes | v)1\\.${KUBERNETES_MINOR}\\b`).test(read(page)),
+  );
+  assert.deepEqual(outdated, []);
 });
 
 test('every link to a heading points to one that exists', () => {

@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { setDefaultCACertificates } from 'node:tls';
+import { KUBERNETES_MINOR } from '@kubelab/component-base';
 import { createAuthority, issueCertificate } from '@kubelab/pki';
 import { download } from './download.ts';
 import { releaseOf } from './releases.ts';
@@ -39,7 +40,7 @@ suite('the arguments of kubelab kubectl', () => {
 test("the download URL contains the release and Go's names for the platform", () => {
   assert.equal(
     releaseOf('kubectl', {}, { platform: 'darwin', arch: 'arm64' }).url,
-    'https://dl.k8s.io/release/v1.36.0/bin/darwin/arm64/kubectl',
+    `https://dl.k8s.io/release/v1.${KUBERNETES_MINOR}.0/bin/darwin/arm64/kubectl`,
   );
   assert.equal(
     releaseOf(
@@ -47,14 +48,14 @@ test("the download URL contains the release and Go's names for the platform", ()
       { KUBELAB_KUBECTL_MIRROR: 'https://mirror.example/k8s/' },
       { platform: 'linux', arch: 'x64' },
     ).url,
-    'https://mirror.example/k8s/v1.36.0/bin/linux/amd64/kubectl',
+    `https://mirror.example/k8s/v1.${KUBERNETES_MINOR}.0/bin/linux/amd64/kubectl`,
   );
 });
 
 test('the download URLs of crictl and Helm point to their official release archives', () => {
   assert.deepEqual(releaseOf('crictl', {}, { platform: 'linux', arch: 'x64' }), {
-    version: 'v1.36.0',
-    url: 'https://github.com/kubernetes-sigs/cri-tools/releases/download/v1.36.0/crictl-v1.36.0-linux-amd64.tar.gz',
+    version: `v1.${KUBERNETES_MINOR}.0`,
+    url: `https://github.com/kubernetes-sigs/cri-tools/releases/download/v1.${KUBERNETES_MINOR}.0/crictl-v1.${KUBERNETES_MINOR}.0-linux-amd64.tar.gz`,
     entry: 'crictl',
   });
   assert.deepEqual(releaseOf('helm', {}, { platform: 'darwin', arch: 'arm64' }), {

@@ -97,7 +97,9 @@ test("Helm is downloaded for the nodes' architecture only once, and only with th
 
 test('a tool installed on the host is copied to a node only if it can run there', onLinux, async (t) => {
   const { lab, folder, bin, requests } = await machine(t, process.arch, {});
-  await writeFile(join(bin, 'crictl'), program('echo crictl version v1.36.0'), { mode: 0o755 });
+  await writeFile(join(bin, 'crictl'), program(`echo crictl version v1.${KUBERNETES_MINOR}.0`), {
+    mode: 0o755,
+  });
   await writeFile(join(bin, 'helm'), program('exec a-version-manager helm'), { mode: 0o755 });
   const problems = await installOnNodes(lab, ['crictl', 'helm'], { consent: 'yes' });
   assert.match(problems.join('\n'), /^helm is not installed on node-1: cannot download .* returned 404$/);

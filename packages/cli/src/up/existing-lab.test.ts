@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, suite, test } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
-import { UsageError } from '@kubelab/component-base';
+import { KUBERNETES_MINOR, UsageError } from '@kubelab/component-base';
 import {
   changePlan,
   desiredState,
@@ -28,7 +28,9 @@ import type { UpFlags } from './flags.ts';
 const LAB = testPlan({ nodes: 2, apiservers: 2 });
 const programs = await mkdtemp(join(tmpdir(), 'kubelab-test-'));
 after(() => rm(programs, { recursive: true }));
-await writeFile(join(programs, 'kube-scheduler'), '#!/bin/sh\necho Kubernetes v1.36.0\n', { mode: 0o755 });
+await writeFile(join(programs, 'kube-scheduler'), `#!/bin/sh\necho Kubernetes v1.${KUBERNETES_MINOR}.0\n`, {
+  mode: 0o755,
+});
 
 /** Runs `up` on an existing lab, up to the point where it would start members. */
 async function up(before: LabPlan, file: object, settings: UpFlags = {}) {

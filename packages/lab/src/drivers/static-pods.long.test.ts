@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { test, type TestContext } from 'node:test';
 import type { Pod } from '@kubelab/api';
 import { yaml } from '@kubelab/api/yaml';
-import { must } from '@kubelab/component-base';
+import { KUBERNETES_MINOR, must } from '@kubelab/component-base';
 import { ETCD_VERSION } from '@kubelab/etcd-lite';
 import { hostedBy } from '../core/control-plane-pods.ts';
 import { findMember, type LabPlan } from '../core/plan.ts';
@@ -109,7 +109,7 @@ test("each pod's image is named after its component and version, and has a separ
   await startAll();
   const archives = new Set<string>();
   for (const name of ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler']) {
-    const image = `registry.k8s.io/${name}:${name === 'etcd' ? `${ETCD_VERSION}-0` : 'v1.36.0'}-kubelab`;
+    const image = `registry.k8s.io/${name}:${name === 'etcd' ? `${ETCD_VERSION}-0` : `v1.${KUBERNETES_MINOR}.0`}-kubelab`;
     assert.ok((await read(`manifests/${name}.yaml`)).includes(`image: ${image}\n`), image);
     archives.add(must(await new ImageStore(lab.folder.images).find(image)).file);
   }

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
+import { KUBERNETES_MINOR } from '@kubelab/component-base';
 import {
   BRIDGE_GAP,
   controllerGap,
@@ -32,7 +33,7 @@ function machine(said: EngineAnswers, host: Host = UBUNTU, more: Partial<Facts> 
     engine: readEngine(said, host),
     home: '/home/me/.kubelab',
     compose: 'v2.39.1',
-    kubectl: 'v1.35.2',
+    kubectl: `v1.${KUBERNETES_MINOR - 1}.2`,
     netns: { ok: false, why: 'network namespaces need root' },
     firewall: { active: [] },
     takenPorts: [],

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
+import { KUBERNETES_MINOR } from '@kubelab/component-base';
 import { LabFolder } from '@kubelab/lab';
 import { isNodeName } from '@kubelab/lab/plan';
 import { parse } from 'yaml';
@@ -156,7 +157,10 @@ suite('translating a kind cluster configuration into a lab', () => {
     );
     assert.deepEqual(otherVersions, ['the image a', 'the image kindest/node:v1.29.0']);
     assert.match(notices.join('\n'), /^.*too long.*\nKIND_EXPERIMENTAL_PROVIDER=nerdctl is ignored.*$/);
-    assert.deepEqual(labOf('{}', { image: 'docker.io/kindest/node:v1.36.0@sha256:00' }).otherVersions, []);
+    assert.deepEqual(
+      labOf('{}', { image: `docker.io/kindest/node:v1.${KUBERNETES_MINOR}.0@sha256:00` }).otherVersions,
+      [],
+    );
   });
 
   test('environment variables select the driver', () => {
