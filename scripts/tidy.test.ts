@@ -313,7 +313,7 @@ suite('tidy', () => {
     const asked = sources
       .filter(({ pkg }) => pkg !== 'component-base')
       .flatMap(({ text }) => [
-        ...text.matchAll(/(?:\benabled\(\s*|\bfeature: )'(\w+)'/g),
+        ...text.matchAll(/(?:\b(?:enabled|ifEnabled|unlessEnabled)\(\s*|\bfeature: )'(\w+)'/g),
         ...(/\bFeature\b/.test(text) ? text.matchAll(/^ +(\w+): [[{]/gm) : []),
       ])
       .map(([, name]) => name);

@@ -1,5 +1,5 @@
 import { compareText } from '@kubelab/component-base/text';
-import { STORAGE_PREFIXES } from './served.ts';
+import { GATED_SUBRESOURCES, STORAGE_PREFIXES } from './served.ts';
 import type { SourceFile } from './sources.ts';
 import { type GroupVersionKind, kindName, type Operation, type Swagger } from './swagger.ts';
 
@@ -90,6 +90,7 @@ export function readResources(swagger: Swagger, discovery: readonly SourceFile[]
     const isInNamespace = rest.startsWith(NAMESPACED);
     const [plural = '', , ...sub] = (isInNamespace ? rest.slice(NAMESPACED.length) : rest).split('/');
     const key = `${group}/${version}/${plural}`;
+    if (GATED_SUBRESOURCES.includes([plural, ...sub].join('/'))) continue;
     if (sub.length > 0) {
       subresources.push([key, subresourceOf(sub.join('/'), kind, operations)]);
       continue;

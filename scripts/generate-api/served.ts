@@ -15,6 +15,9 @@ export const STORAGE_PREFIXES: Readonly<Record<string, string>> = {
   'networking.k8s.io/ingresses': 'ingress',
 };
 
+/** Subresources that upstream publishes, but only serves with a feature gate that is off by default. */
+export const GATED_SUBRESOURCES: readonly string[] = ['pods/dynamic'];
+
 /** Definitions that are not named in any served path but are needed for requests and responses. */
 export const EXTRA_ROOTS: readonly string[] = [
   'io.k8s.apimachinery.pkg.apis.meta.v1.APIGroupList',

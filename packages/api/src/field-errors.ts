@@ -2,6 +2,7 @@
  * Validation errors that refer to one field of an object, with upstream's texts
  * (`k8s.io/apimachinery/pkg/util/validation/field`).
  */
+import type { Feature } from '@kubelab/component-base/feature-gates';
 
 /** The possible values of `Status.details.causes[].reason` for an invalid object. */
 export type FieldErrorType = keyof typeof TITLES;
@@ -14,6 +15,8 @@ export interface FieldError {
   readonly detail?: string | undefined;
   /** See `ratcheted`. */
   readonly isRatcheted?: boolean;
+  /** See `ifEnabled`. */
+  readonly gate?: { readonly name: Feature; readonly isEnabled: boolean };
 }
 
 const TITLES = {
@@ -138,6 +141,16 @@ export function withoutRatcheted(errors: FieldError[], ofStored: () => readonly 
   const ruleOf = ({ field, detail }: FieldError) => `${field.replaceAll(/\[\d+\]/g, '')} ${detail}`;
   const broken = new Set(ofStored().map(ruleOf));
   return errors.filter((error) => !error.isRatcheted || !broken.has(ruleOf(error)));
+}
+
+/** Marks errors that only count if a feature gate is enabled. The rule itself does not need to see the gates. */
+export function* ifEnabled(name: Feature, errors: Iterable<FieldError>): Iterable<FieldError> {
+  for (const error of errors) yield { ...error, gate: { name, isEnabled: true } };
+}
+
+/** Marks errors that only count if a feature gate is disabled. */
+export function* unlessEnabled(name: Feature, errors: Iterable<FieldError>): Iterable<FieldError> {
+  for (const error of errors) yield { ...error, gate: { name, isEnabled: false } };
 }
 
 /** Used as `badValue` if the value is too long to be repeated in the message. */

@@ -3,6 +3,7 @@
  * the API server builds those of a custom resource from its CRD. `steps/` has the logic that all kinds share,
  * and calls these rules for the rest.
  */
+import type { FeatureGates } from '@kubelab/component-base/feature-gates';
 import type { FieldError } from './field-errors.ts';
 import type {
   DeviceClass,
@@ -71,7 +72,7 @@ export interface KindRules<T extends KubeObject = KubeObject> {
   readonly subresources?: Readonly<Record<string, Method<[object: T, old: T], void>>>;
 
   /** Validates the object's name. By default, it must be a DNS subdomain. */
-  nameErrors?(name: string, options: ValidationOptions): readonly string[];
+  nameErrors?(name: string): readonly string[];
   /** Whether a finalizer may have a name without a domain. */
   readonly acceptsAnyFinalizer?: boolean;
   /**
@@ -113,12 +114,10 @@ type Method<Arguments extends unknown[], Result> = { call(...args: Arguments): R
  * apply.
  */
 export interface ValidationOptions {
-  /** Autoscalers may have `minReplicas: 0`. */
-  readonly allowsScaleToZero?: boolean;
-  /** If true, Service names must begin with a letter. */
-  readonly strictServiceNames?: boolean;
   /** If true, the amounts in a device's request policy are rounded up to integers. */
   readonly wholeCapacities?: boolean;
+  /** Decides which of the errors that depend on a feature gate count. */
+  readonly features?: FeatureGates;
   /** Compiles a CEL device selector. Returns the error, or undefined if the selector is valid. */
   readonly deviceSelectorProblem?: (
     expression: string,

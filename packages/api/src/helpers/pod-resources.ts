@@ -97,13 +97,16 @@ const QOS_RESOURCES = ['cpu', 'memory'] as const;
 
 /**
  * Returns the pod's QoS class: Guaranteed if every container has cpu and memory limits equal to its requests,
- * BestEffort if no container has requests or limits, and Burstable otherwise.
+ * BestEffort if no container has requests or limits, and Burstable otherwise. If the pod sets cpu or memory
+ * at pod level, only those values count.
  */
 export function podQosClass({ spec }: PodLike): QosClass {
-  const all: (DeepReadonly<ResourceRequirements> | undefined)[] =
-    spec.resources === undefined
-      ? [...spec.containers, ...(spec.initContainers ?? [])].map((container) => container.resources)
-      : [spec.resources];
+  const { requests, limits } = spec.resources ?? {};
+  const all: (DeepReadonly<ResourceRequirements> | undefined)[] = QOS_RESOURCES.some(
+    (name) => (requests?.[name] ?? limits?.[name]) !== undefined,
+  )
+    ? [spec.resources]
+    : [...spec.containers, ...(spec.initContainers ?? [])].map((container) => container.resources);
   let asksNothing = true;
   let isGuaranteed = all.length > 0;
   for (const resources of all) {

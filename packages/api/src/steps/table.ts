@@ -28,6 +28,8 @@ export interface TableOptions {
   /** How much of the object each row includes. */
   readonly includeObject?: 'Metadata' | 'Object' | 'None' | undefined;
   readonly nowMs: number;
+  /** Whether the table is for one object, as opposed to a list. */
+  readonly isSingle?: boolean;
 }
 
 export function tableOf(
@@ -36,12 +38,13 @@ export function tableOf(
   options: TableOptions,
 ): Table {
   const printer = rulesOf(rt).printer ?? fallback;
+  const defaultName = options.isSingle === true ? undefined : printer.defaultOf?.(objects);
   return {
     kind: 'Table',
     apiVersion: 'meta.k8s.io/v1',
     metadata: options.listMeta ?? {},
     columnDefinitions: printer.columns,
-    rows: sorted(printer, objects).map((object) => rowOf(printer, object, options)),
+    rows: sorted(printer, objects).map((object) => rowOf(printer, object, defaultName, options)),
   };
 }
 
@@ -50,9 +53,16 @@ function sorted(printer: TablePrinter<KubeObject>, objects: readonly KubeObject[
   return objects.toSorted((a, b) => printer.order?.(a, b) ?? 0);
 }
 
-function rowOf(printer: TablePrinter<KubeObject>, object: KubeObject, options: TableOptions): TableRow {
+function rowOf(
+  printer: TablePrinter<KubeObject>,
+  object: KubeObject,
+  defaultName: string | undefined,
+  options: TableOptions,
+): TableRow {
   const cells = printer.cells(object, options.nowMs);
   assert(cells.length === printer.columns.length, 'TAB-1', object.metadata.name);
+  if (defaultName !== undefined && object.metadata.name === defaultName)
+    cells[0] = `${defaultName} (default)`;
   const row: TableRow = { cells, object: rowObject(object, options) };
   const conditions = printer.conditions?.(object) ?? [];
   if (conditions.length > 0) row.conditions = conditions;

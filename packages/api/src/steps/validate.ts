@@ -4,6 +4,7 @@
  * Invariants
  *   VAL-1  validation never changes the object
  */
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import type { NamedResource } from '../errors.ts';
 import { type FieldError, required, withoutRatcheted } from '../field-errors.ts';
 import type { ValidationOptions, WithRules } from '../kind-rules.ts';
@@ -22,6 +23,8 @@ import { allowsUnconditionalUpdate } from './prepare.ts';
 interface ValidatedResource extends NamedResource, WithRules {
   readonly namespaced: boolean;
 }
+
+const DEFAULT_GATES = new FeatureGates();
 
 /**
  * Returns all validation errors for `object`, or an empty list if it is valid. For an update, `old` is the
@@ -53,25 +56,27 @@ function errorsOf(
   options: ValidationOptions,
 ): FieldError[] {
   const rules = rulesOf(rt);
-  const ofMetadata = [...validateMetadata(rt, object, old, options)];
+  const ofMetadata = [...validateMetadata(rt, object, old)];
   if (rules.needsSpec === true && object.spec === undefined) return [...ofMetadata, required('spec')];
   const ofKind =
     old !== undefined && isReport(subresource)
       ? rules.validateStatus?.(object, old, subresource, options)
       : rules.validate?.(object, old, subresource, options);
-  return [...ofMetadata, ...(ofKind ?? [])];
+  const { features = DEFAULT_GATES } = options;
+  return [...ofMetadata, ...(ofKind ?? [])].filter(
+    ({ gate }) => gate === undefined || features.enabled(gate.name) === gate.isEnabled,
+  );
 }
 
 function* validateMetadata(
   rt: ValidatedResource,
   { metadata }: KubeObject,
   old: KubeObject | undefined,
-  options: ValidationOptions,
 ): Errors {
   const rules = rulesOf(rt);
   const { acceptsAnyFinalizer = false } = rules;
   if (old === undefined) {
-    const nameErrors = (name: string) => rules.nameErrors?.(name, options) ?? dns1123SubdomainErrors(name);
+    const nameErrors = (name: string) => rules.nameErrors?.(name) ?? dns1123SubdomainErrors(name);
     yield* validateObjectMeta(metadata, { namespaced: rt.namespaced, nameErrors, acceptsAnyFinalizer });
     return;
   }

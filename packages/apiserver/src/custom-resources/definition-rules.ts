@@ -3,7 +3,7 @@ import { CustomResourceDefinition, qualifiedResource } from '@kubelab/api';
 import type { KindRules, ServedResource } from '@kubelab/api/server';
 import { CLEANUP_FINALIZER, withCondition } from './conditions.ts';
 import { isKnownFormat } from './formats.ts';
-import type { Schema } from './schema.ts';
+import { itemsOf, type Schema } from './schema.ts';
 import { innerOf, rootPlace } from './schema-places.ts';
 import { validateDefinition, validateDefinitionStatus } from './validate-definition.ts';
 
@@ -13,12 +13,7 @@ const definitionRules: KindRules<CustomResourceDefinition> = {
   prepareForCreate: rememberStorage,
   prepareForUpdate: rememberStorage,
   deletion: { mark: markDefinition },
-  warnings: (crd, old) => {
-    const before = unknownFormats(old);
-    return [...unknownFormats(crd)]
-      .filter((format) => !before.has(format))
-      .map((format) => `unrecognized format ${JSON.stringify(format)}`);
-  },
+  warnings: (crd, old) => schemaWarnings(crd).difference(schemaWarnings(old)),
   validate: validateDefinition,
   validateStatus: validateDefinitionStatus,
 };
@@ -35,11 +30,17 @@ function markDefinition(crd: CustomResourceDefinition, deletionTimestamp: string
   return { ...crd, metadata: { ...crd.metadata, deletionTimestamp, finalizers }, status };
 }
 
-/** Returns the formats in a CRD that Kubernetes does not recognize. */
-function unknownFormats(crd: CustomResourceDefinition | undefined): Set<string> {
+/** Warns about formats that Kubernetes does not recognize, and about sets whose items are not scalars. */
+function schemaWarnings(crd: CustomResourceDefinition | undefined): Set<string> {
   const found = new Set<string>();
   const visit = (schema: Schema): void => {
-    if (schema.format && !isKnownFormat(schema.format, schema.type)) found.add(schema.format);
+    if (schema.format && !isKnownFormat(schema.format, schema.type))
+      found.add(`unrecognized format ${JSON.stringify(schema.format)}`);
+    const type = schema['x-kubernetes-list-type'] === 'set' ? itemsOf(schema)?.type : undefined;
+    if (type === 'object' || type === 'array')
+      found.add(
+        `x-kubernetes-list-type: set for items of type "${type}" is not supported by server-side apply or CEL validation rules`,
+      );
     for (const [inner] of innerOf(schema, rootPlace(''))) visit(inner);
   };
   for (const { schema } of crd?.spec.versions ?? []) visit(schema?.openAPIV3Schema ?? {});

@@ -41,15 +41,13 @@ export function refuseDeletionMarks(
 ): void {
   const { deletionTimestamp, deletionGracePeriodSeconds } = metadata;
   const problems: FieldError[] = [];
-  const refuse = (field: string, value: unknown) =>
-    problems.push(invalid(`metadata.${field}`, value, 'field is immutable'));
-  if (deletionTimestamp && old.metadata.deletionTimestamp === undefined)
-    refuse('deletionTimestamp', deletionTimestamp);
+  const refuse = (field: string) => problems.push(invalid(`metadata.${field}`, null, 'field is immutable'));
+  if (deletionTimestamp && old.metadata.deletionTimestamp === undefined) refuse('deletionTimestamp');
   if (
     (deletionGracePeriodSeconds ?? old.metadata.deletionGracePeriodSeconds) !==
     old.metadata.deletionGracePeriodSeconds
   )
-    refuse('deletionGracePeriodSeconds', deletionGracePeriodSeconds);
+    refuse('deletionGracePeriodSeconds');
   if (problems.length > 0) throw errors.invalid(resource, info.name, problems);
 }
 

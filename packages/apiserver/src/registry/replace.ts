@@ -179,7 +179,7 @@ function checkPreconditions(call: Call, object: KubeObject, current: CacheEntry)
   // change of the field. kubelab's own components get a Conflict in both cases.
   if (uid && uid !== current.object.metadata.uid) {
     if (info.verb === 'patch' && call.request.omitsManagedFields !== true)
-      throw errors.invalid(resource, info.name, [invalid('metadata.uid', uid, 'field is immutable')]);
+      throw errors.invalid(resource, info.name, [invalid('metadata.uid', null, 'field is immutable')]);
     const why = `Precondition failed: UID in precondition: ${uid}, UID in object meta: ${current.object.metadata.uid}`;
     throw errors.conflict(resource, info.name, why);
   }

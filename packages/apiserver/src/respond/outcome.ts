@@ -66,7 +66,11 @@ async function respondEntry(
     case 'metadata':
       return text(code, partialMetadata(objectFor(entry, projection), output.version), projection);
     case 'table':
-      return text(code, table([entry], { resourceVersion: String(entry.revision) }, projection), projection);
+      return text(
+        code,
+        table([entry], { resourceVersion: String(entry.revision) }, projection, true),
+        projection,
+      );
   }
 }
 
@@ -151,7 +155,12 @@ const NEXT_ITEM = Buffer.from(',{');
 const ROW_END = Buffer.from('}}}');
 const LIST_END = Buffer.from(']}');
 
-function table(entries: readonly CacheEntry[], meta: ListMeta, projection: Projection): object {
+function table(
+  entries: readonly CacheEntry[],
+  meta: ListMeta,
+  projection: Projection,
+  isSingle = false,
+): object {
   const includeObject = includeObjectOf(projection.query);
   const objects = entries.map((entry) =>
     includeObject === 'None' ? entry.object : objectFor(entry, projection),
@@ -160,6 +169,7 @@ function table(entries: readonly CacheEntry[], meta: ListMeta, projection: Proje
     listMeta: { ...meta },
     includeObject,
     nowMs: projection.nowMs(),
+    isSingle,
   });
   return tableAs(made, projection);
 }

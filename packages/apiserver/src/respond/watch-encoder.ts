@@ -106,10 +106,13 @@ function tableProjection({ resource, query, output, nowMs }: Projection): (event
     const objects = event.type === 'BOOKMARK' ? [] : [event.entry.whole()];
     const revision = event.type === 'BOOKMARK' ? event.revision : event.entry.revision;
     const listMeta = { resourceVersion: String(revision) };
-    const table = tableAs(tableOf(resource, objects, { listMeta, includeObject, nowMs: nowMs() }), {
-      output,
-      query,
-    });
+    const table = tableAs(
+      tableOf(resource, objects, { listMeta, includeObject, nowMs: nowMs(), isSingle: true }),
+      {
+        output,
+        query,
+      },
+    );
     const columnDefinitions = hasColumns ? null : table.columnDefinitions;
     hasColumns = true;
     const rows =

@@ -13,6 +13,12 @@ export interface GatedField {
   readonly gate: string;
 }
 
+/**
+ * Validation rejects these gates' fields instead. Dropping them would run a pod with less isolation than it
+ * asks for.
+ */
+const NEVER_DROPPED = new Set(['NetworkIsolatedPods', 'SecurityProfileOCI']);
+
 /** Returns the fields below a definition that need a gate which is disabled. */
 export function disabledFields(
   name: string,
@@ -29,7 +35,7 @@ export function disabledFields(
   return [...fields].flatMap(([key, field]) => {
     // A gate that is not known has been removed, because its feature is always on.
     const off = gates?.[key]?.find((gate) => gate in KNOWN_FEATURES && !features.enabled(gate as Feature));
-    if (off !== undefined) return [{ path: [key], gate: off }];
+    if (off !== undefined && !NEVER_DROPPED.has(off)) return [{ path: [key], gate: off }];
     return below(field).map(({ path, gate }) => ({ path: [key, ...path], gate }));
   });
 }

@@ -16,8 +16,7 @@ export class GatedRules {
   constructor(features: FeatureGates) {
     this.features = features;
     this.validation = {
-      allowsScaleToZero: features.enabled('HPAScaleToZero'),
-      strictServiceNames: !features.enabled('RelaxedServiceNameValidation'),
+      features,
       deviceSelectorProblem,
       wholeCapacities: !features.enabled('DRAFractionalCapacityRange'),
     };

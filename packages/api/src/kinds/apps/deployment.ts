@@ -13,6 +13,7 @@ import {
 import { defaultPodTemplate } from '../shared/pod-template/defaults.ts';
 import { containerCells, withNameAndAge } from '../shared/table.ts';
 import { onNewSpec } from '../shared/warnings.ts';
+import { validateWorkloadAnnotations } from '../shared/workload-annotations.ts';
 import {
   availableAreReady,
   collisionCountKept,
@@ -69,7 +70,8 @@ function defaultDeployment(deployment: Deployment): void {
 /** Holds the `spec.rollbackTo` field of the removed beta API versions. */
 const ROLLBACK_TO = 'deprecated.deployment.rollback.to';
 
-function* validateDeployment({ metadata, spec }: Deployment, old?: Deployment): Errors {
+function* validateDeployment(deployment: Deployment, old?: Deployment): Errors {
+  const { metadata, spec } = deployment;
   yield* nonNegative('spec.replicas', spec.replicas);
   yield* validateReplicaTemplate(spec);
   yield* validateStrategy(spec.strategy ?? {}, 'spec.strategy');
@@ -81,6 +83,7 @@ function* validateDeployment({ metadata, spec }: Deployment, old?: Deployment): 
   if (deadline !== undefined && deadline <= (spec.minReadySeconds ?? 0)) {
     yield invalid('spec.progressDeadlineSeconds', deadline, 'must be greater than minReadySeconds');
   }
+  yield* validateWorkloadAnnotations(deployment, old);
   if (old !== undefined) yield* immutable('spec.selector', spec.selector, old.spec.selector);
 }
 
@@ -120,7 +123,9 @@ const DEPLOYMENT: Counters<NonNullable<Deployment['status']>> = [
   'collisionCount',
 ];
 
-function* validateDeploymentStatus({ status = {} }: Deployment, old: Deployment): Errors {
+function* validateDeploymentStatus(deployment: Deployment, old: Deployment): Errors {
+  const { status = {} } = deployment;
+  yield* validateWorkloadAnnotations(deployment, old);
   yield* counters(status, DEPLOYMENT);
   yield* partsOfReplicas(status, ['updatedReplicas', 'readyReplicas', 'availableReplicas']);
   yield* availableAreReady(status, 'readyReplicas');

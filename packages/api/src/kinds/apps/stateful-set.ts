@@ -1,10 +1,17 @@
-import { forbidden, invalid, ratcheted, required } from '../../field-errors.ts';
+import { ifEnabled, invalid, ratcheted, required, unlessEnabled } from '../../field-errors.ts';
 import type { StatefulSet, StatefulSetSpec } from '../../generated/types.ts';
-import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { dns1123LabelErrors } from '../../names.ts';
 import { defaultPersistentVolumeClaim } from '../core/persistent-volume-claim/index.ts';
-import { dnsLabel, type Errors, intOrPercent, nonNegative, notMoreThanAll, oneOf } from '../shared/checks.ts';
+import {
+  dnsLabel,
+  type Errors,
+  intOrPercent,
+  nonNegative,
+  notMoreThanAll,
+  oneOf,
+  unchanged,
+} from '../shared/checks.ts';
 import { storageWarnings, validateClaimSpec } from '../shared/claim-spec.ts';
 import { defaultPodTemplate } from '../shared/pod-template/defaults.ts';
 import { containerCells, withNameAndAge } from '../shared/table.ts';
@@ -27,7 +34,8 @@ export const statefulSetRules: KindRules<StatefulSet> = {
   nameErrors: dns1123LabelErrors,
   podSpecPath: 'spec.template.spec',
   applyDefaults: defaultStatefulSet,
-  desiredState: ({ spec }) => spec,
+  // A stored StatefulSet may predate the default of `maxUnavailable`. Adding it is not a change.
+  desiredState: ({ spec }) => ({ ...spec, updateStrategy: withStrategyDefaults(spec?.updateStrategy) }),
   firstStatus: () => ({ availableReplicas: 0, replicas: 0 }),
   prepareForUpdate: keepDataSources,
   validate: validateStatefulSet,
@@ -45,12 +53,7 @@ function defaultStatefulSet(set: StatefulSet): void {
   if (spec === undefined) return;
   defaultPodTemplate(spec.template);
   spec.podManagementPolicy ||= 'OrderedReady';
-  spec.updateStrategy ??= {};
-  // `rollingUpdate` is only defaulted if the type is unset too.
-  if (!spec.updateStrategy.type) spec.updateStrategy.rollingUpdate ??= {};
-  spec.updateStrategy.type ||= 'RollingUpdate';
-  const { type, rollingUpdate } = spec.updateStrategy;
-  if (type === 'RollingUpdate' && rollingUpdate !== undefined) rollingUpdate.partition ??= 0;
+  spec.updateStrategy = withStrategyDefaults(spec.updateStrategy);
   spec.persistentVolumeClaimRetentionPolicy ??= {};
   spec.persistentVolumeClaimRetentionPolicy.whenDeleted ||= 'Retain';
   spec.persistentVolumeClaimRetentionPolicy.whenScaled ||= 'Retain';
@@ -62,6 +65,13 @@ function defaultStatefulSet(set: StatefulSet): void {
     claim.kind = 'PersistentVolumeClaim';
     defaultPersistentVolumeClaim(claim);
   }
+}
+
+function withStrategyDefaults(strategy: UpdateStrategy = {}): UpdateStrategy {
+  // `rollingUpdate` is only defaulted if the type is unset too.
+  if (strategy.type && (strategy.type !== 'RollingUpdate' || !strategy.rollingUpdate)) return strategy;
+  const { partition = 0, maxUnavailable = 1 } = strategy.rollingUpdate ?? {};
+  return { type: 'RollingUpdate', rollingUpdate: { partition, maxUnavailable } };
 }
 
 /**
@@ -76,16 +86,6 @@ function keepDataSources({ spec }: StatefulSet, old: StatefulSet): void {
     if (claim.dataSourceRef !== undefined) claim.dataSource ??= dataSource;
   }
 }
-
-const MUTABLE = [
-  'replicas',
-  'ordinals',
-  'template',
-  'updateStrategy',
-  'revisionHistoryLimit',
-  'persistentVolumeClaimRetentionPolicy',
-  'minReadySeconds',
-] as const;
 
 function* validateStatefulSet({ spec }: StatefulSet, old?: StatefulSet): Errors {
   const policy = spec.podManagementPolicy;
@@ -115,11 +115,9 @@ function* validateStatefulSet({ spec }: StatefulSet, old?: StatefulSet): Errors 
   yield* nonNegative('spec.minReadySeconds', spec.minReadySeconds);
   yield* nonNegative('spec.ordinals.start', spec.ordinals?.start);
   yield* ratcheted(validateTemplate(spec));
-  if (old !== undefined && !semanticEqual(withoutMutable(spec), withoutMutable(old.spec))) {
-    const quoted = MUTABLE.map((field) => `'${field}'`);
-    const list = `${quoted.slice(0, -1).join(', ')} and ${quoted.at(-1)}`;
-    yield forbidden('spec', `updates to statefulset spec for fields other than ${list} are forbidden`);
-  }
+  if (old === undefined) return;
+  const [now, before] = [immutablePart(spec), immutablePart(old.spec)];
+  for (const [field, value] of Object.entries(now)) yield* unchanged(`spec.${field}`, value, before[field]);
 }
 
 function* validateTemplate({ selector, template, volumeClaimTemplates = [] }: StatefulSetSpec): Errors {
@@ -138,16 +136,22 @@ function* validateUpdateStrategy({ updateStrategy }: StatefulSetSpec): Errors {
   const path = 'spec.updateStrategy';
   const type = updateStrategy?.type;
   if (!type) yield required(path);
-  else if (type === 'OnDelete') {
-    if (updateStrategy.rollingUpdate !== undefined) {
+  else if (type === 'RollingUpdate') yield* validateRollingUpdate(updateStrategy, `${path}.rollingUpdate`);
+  else if (type === 'OnDelete' || type === 'Recreate') {
+    const { rollingUpdate } = updateStrategy;
+    if (rollingUpdate !== undefined)
       yield invalid(
         `${path}.rollingUpdate`,
-        updateStrategy.rollingUpdate,
+        rollingUpdate,
         "only allowed for updateStrategy 'RollingUpdate'",
       );
-    }
-  } else if (type === 'RollingUpdate') yield* validateRollingUpdate(updateStrategy, `${path}.rollingUpdate`);
-  else yield invalid(path, updateStrategy, "must be 'RollingUpdate' or 'OnDelete'");
+  } else {
+    const error = invalid(path, updateStrategy, "must be 'RollingUpdate', 'OnDelete', or 'Recreate'");
+    yield* ifEnabled('StatefulSetRecreateStrategy', [error]);
+  }
+  if (!type || type === 'RollingUpdate' || type === 'OnDelete') return;
+  const error = invalid(path, updateStrategy, "must be 'RollingUpdate' or 'OnDelete'");
+  yield* unlessEnabled('StatefulSetRecreateStrategy', type === 'Recreate' ? ratcheted([error]) : [error]);
 }
 
 function* validateRollingUpdate({ rollingUpdate }: UpdateStrategy, path: string): Errors {
@@ -163,15 +167,14 @@ function* validateRollingUpdate({ rollingUpdate }: UpdateStrategy, path: string)
  * Returns the immutable part of the spec, for comparison on update. Fields that the server fills in may be
  * missing from a stored object, so they are left out or set to their defaults.
  */
-function withoutMutable(spec: StatefulSetSpec): Partial<StatefulSetSpec> {
-  const rest: Partial<StatefulSetSpec> = { ...spec, serviceName: spec.serviceName ?? '' };
-  for (const field of MUTABLE) delete rest[field];
-  rest.volumeClaimTemplates = spec.volumeClaimTemplates?.map((claim) => ({
+function immutablePart(spec: StatefulSetSpec): Record<string, unknown> {
+  const { selector, serviceName = '', podManagementPolicy } = spec;
+  const volumeClaimTemplates = spec.volumeClaimTemplates?.map((claim) => ({
     metadata: claim.metadata,
     spec: claim.spec,
     status: { phase: 'Pending', ...claim.status },
   }));
-  return rest;
+  return { selector, volumeClaimTemplates, serviceName, podManagementPolicy };
 }
 
 const STATEFUL_SET: Counters<NonNullable<StatefulSet['status']>> = [

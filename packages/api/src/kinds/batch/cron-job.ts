@@ -9,6 +9,7 @@ import { ageOf } from '../shared/age.ts';
 import { type Errors, nonNegative, oneOf } from '../shared/checks.ts';
 import { boolText, containerCells, NONE, withNameAndAge } from '../shared/table.ts';
 import { hostnameWarnings, onNewSpec } from '../shared/warnings.ts';
+import { validateWorkloadPair } from '../shared/workload-annotations.ts';
 import { WIDE } from '../shared/workloads.ts';
 import { defaultJobSpec, jobWarnings } from './job/index.ts';
 import { validateJobSpec } from './job/validation.ts';
@@ -80,6 +81,7 @@ function* validateCronJob({ spec }: CronJob, old?: CronJob): Errors {
     return;
   }
   yield* validateJobSpec(template, 'spec.jobTemplate.spec');
+  yield* validateWorkloadPair(spec.jobTemplate.metadata, 'spec.jobTemplate.metadata');
   if (template.selector !== undefined)
     yield invalid('spec.jobTemplate.spec.selector', template.selector, '`selector` will be auto-generated');
   if (template.manualSelector === true)

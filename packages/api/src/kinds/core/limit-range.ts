@@ -6,6 +6,7 @@ import { compareQuantities, isQuantity, parseQuantity } from '../../quantity.ts'
 import { type Errors, qualifiedName } from '../shared/checks.ts';
 import {
   canonicalizeResources,
+  isLimitOnly,
   mayOvercommit,
   validateContainerResourceName,
   validateResourceName,
@@ -57,7 +58,14 @@ function* validateLimitNames(item: LimitRangeItem, path: string): Errors {
     const isForContainers = list === 'default' || list === 'defaultRequest';
     if (isPod && isForContainers) {
       if (names.length > 0) yield forbidden(`${path}.${list}`, "may not be specified when `type` is 'Pod'");
-    } else for (const name of names) yield* check(name, `${path}.${list}[${name}]`);
+      continue;
+    }
+    for (const name of names) {
+      const at = `${path}.${list}[${name}]`;
+      if (!isLimitOnly(name)) yield* check(name, at);
+      else
+        yield forbidden(at, `${name} may only be specified in pod and container limits, not in a LimitRange`);
+    }
   }
   const hasStorage = [item.min, item.max].some((list) => list?.['storage'] !== undefined);
   if (item.type === 'PersistentVolumeClaim' && !hasStorage) {

@@ -19,7 +19,7 @@ import {
   dnsLabel,
   dnsSubdomain,
   type Errors,
-  immutable,
+  unchanged,
   NONE,
   oneOf,
   PROTOCOLS,
@@ -96,7 +96,7 @@ function* validateEndpointSlice(slice: EndpointSlice, old?: EndpointSlice): Erro
   // Unchanged endpoints are accepted even if they are invalid. The comparison is expensive, so it only runs
   // if there are errors.
   if (found.length > 0 && !semanticEqual(slice.endpoints, old?.endpoints)) yield* found;
-  if (old !== undefined) yield* immutable('addressType', slice.addressType, old.addressType);
+  if (old !== undefined) yield* unchanged('addressType', slice.addressType, old.addressType);
 }
 
 function* validateSliceEndpoints({ addressType, endpoints }: EndpointSlice): Errors {
@@ -107,7 +107,7 @@ function* validateSliceEndpoints({ addressType, endpoints }: EndpointSlice): Err
   }
   for (const [endpoint, at] of withPaths(endpoints, 'endpoints')) {
     const { addresses = [], deprecatedTopology, hints, hostname, nodeName } = endpoint as Partial<Endpoint>;
-    if (addresses.length === 0) yield required(`${at}.addresses`, 'must contain at least 1 address');
+    if (addresses.length === 0) yield required(`${at}.addresses`);
     yield* atMostItems(`${at}.addresses`, addresses, ADDRESSES_MAX);
     for (const [i, address] of addresses.entries())
       yield* validateTypedAddress(addressType, address, `${at}.addresses`, i);

@@ -72,11 +72,11 @@ function* validatePriorityLevel(
   if ((metadata.name === 'exempt') !== (type === 'Exempt'))
     yield invalid('spec.type', type ?? '', "must be 'Exempt' if and only if `name` is 'exempt'");
   if (type === 'Exempt') {
-    if (limited !== undefined) yield forbidden('spec.limited', 'must be nil if the type is not Limited');
+    if (limited !== undefined) yield forbidden('spec.limited', '');
     yield* validateShares(exempt, 'spec.exempt');
   } else if (type === 'Limited') {
-    if (exempt !== undefined) yield forbidden('spec.exempt', 'must be nil if the type is Limited');
-    if (limited === undefined) yield required('spec.limited', 'must not be empty when type is Limited');
+    if (exempt !== undefined) yield forbidden('spec.exempt', '');
+    if (limited === undefined) yield required('spec.limited');
     else yield* validateLimited(limited, 'spec.limited');
   } else yield* oneOf('spec.type', type, ['Exempt', 'Limited']);
   yield* validateMandatoryLevel(metadata.name, spec);
@@ -112,11 +112,10 @@ function* validateLimited(limited: LimitedPriorityLevelConfiguration, path: stri
   const { type, queuing } = limited.limitResponse ?? {};
   const at = `${path}.limitResponse`;
   yield* oneOf(`${at}.type`, type, ['Queue', 'Reject']);
-  if (type === 'Reject' && queuing !== undefined)
-    yield forbidden(`${at}.queuing`, 'must be nil if limited.limitResponse.type is not Limited');
+  if (type === 'Reject' && queuing !== undefined) yield forbidden(`${at}.queuing`, '');
   if (type !== 'Queue') return;
   if (queuing === undefined) {
-    yield required(`${at}.queuing`, 'must not be empty if limited.limitResponse.type is Limited');
+    yield required(`${at}.queuing`);
     return;
   }
   yield* validateQueuing(queuing, `${at}.queuing`);

@@ -3,7 +3,7 @@ import type { IPAddress } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { pathSegmentErrors } from '../../names.ts';
 import { canonicalIp } from '../shared/addresses.ts';
-import { because, dnsSubdomain, type Errors, immutable } from '../shared/checks.ts';
+import { because, dnsSubdomain, type Errors, unchanged } from '../shared/checks.ts';
 import { NONE, withNameAndAge } from '../shared/table.ts';
 
 /** An IPAddress records that a cluster IP is allocated. */
@@ -21,7 +21,7 @@ export const ipAddressRules: KindRules<IPAddress> = {
 function* validateIpAddress({ metadata, spec }: IPAddress, old?: IPAddress): Errors {
   const parent = spec?.parentRef;
   if (old !== undefined) {
-    yield* immutable('spec.parentRef', parent, old.spec?.parentRef);
+    yield* unchanged('spec.parentRef', parent, old.spec?.parentRef);
     return;
   }
   yield* canonicalIp('metadata.name', metadata.name);

@@ -54,7 +54,7 @@ function* validatePolicyRule(
     if (port !== undefined) yield* portNumberOrName(`${at}.port`, port);
     if (endPort === undefined) continue;
     if (typeof port === 'number') {
-      if (endPort < port) yield invalid(`${at}.endPort`, port, 'must be greater than or equal to `port`');
+      if (endPort < port) yield invalid(`${at}.endPort`, endPort, 'must be greater than or equal to `port`');
       yield* portNumber(`${at}.endPort`, endPort);
     } else {
       const isWhat = port === undefined ? 'not specified' : 'non-numeric';

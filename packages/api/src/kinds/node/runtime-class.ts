@@ -1,7 +1,7 @@
 import { duplicate, ratcheted } from '../../field-errors.ts';
 import type { RuntimeClass } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { dnsLabel, type Errors, immutable, requiredAs } from '../shared/checks.ts';
+import { dnsLabel, type Errors, requiredAs, unchanged } from '../shared/checks.ts';
 import { validateLabels } from '../shared/labels.ts';
 import { oldLabel } from '../shared/node-labels.ts';
 import { validateTolerations } from '../shared/pod-template/affinity.ts';
@@ -19,7 +19,7 @@ export const runtimeClassRules: KindRules<RuntimeClass> = {
 
 function* validateRuntimeClass(runtimeClass: RuntimeClass, old?: RuntimeClass): Errors {
   yield* ratcheted(validateFields(runtimeClass));
-  if (old !== undefined) yield* immutable('handler', runtimeClass.handler, old.handler);
+  if (old !== undefined) yield* unchanged('handler', runtimeClass.handler, old.handler);
 }
 
 function* validateFields({ handler, overhead, scheduling }: RuntimeClass): Errors {

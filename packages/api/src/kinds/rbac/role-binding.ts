@@ -1,9 +1,8 @@
-import { invalid, notSupported, required } from '../../field-errors.ts';
+import { notSupported, required } from '../../field-errors.ts';
 import type { ClusterRoleBinding, RoleBinding, Subject } from '../../generated/types.ts';
-import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { pathSegmentErrors } from '../../names.ts';
-import { dnsSubdomain, type Errors, pathSegment, requiredAs } from '../shared/checks.ts';
+import { dnsSubdomain, type Errors, pathSegment, requiredAs, unchanged } from '../shared/checks.ts';
 import { withNameAndAge } from '../shared/table.ts';
 
 const RBAC_GROUP = 'rbac.authorization.k8s.io';
@@ -53,9 +52,7 @@ function* validateRoleAndSubjects(
   for (const [index, subject] of (binding.subjects ?? []).entries()) {
     yield* validateSubject(subject, isNamespaced, `subjects[${index}]`);
   }
-  if (old !== undefined && !semanticEqual(binding.roleRef, old.roleRef)) {
-    yield invalid('roleRef', binding.roleRef, 'cannot change roleRef');
-  }
+  if (old !== undefined) yield* unchanged('roleRef', binding.roleRef, old.roleRef);
 }
 
 function* validateSubject(subject: Subject, isNamespaced: boolean, path: string): Errors {

@@ -13,8 +13,7 @@ export const roleRules: KindRules<Role> = {
 /** Validates an RBAC rule. A rule may list either resources or `nonResourceURLs`, but not both. */
 export function* validateRule(rule: PolicyRule, isNamespaced: boolean, path: string): Errors {
   const { nonResourceURLs = [], apiGroups = [], resources = [], resourceNames = [] } = rule;
-  if ((rule.verbs ?? []).length === 0)
-    yield required(`${path}.verbs`, 'verbs must contain at least one value');
+  if ((rule.verbs ?? []).length === 0) yield required(`${path}.verbs`);
   if (nonResourceURLs.length > 0) {
     if (isNamespaced) {
       yield invalid(

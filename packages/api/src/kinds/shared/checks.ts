@@ -153,6 +153,11 @@ export function immutable(field: string, value: unknown, old: unknown): Errors {
   return semanticEqual(value, old) ? NONE : [invalid(field, value, 'field is immutable')];
 }
 
+/** Like `immutable`, for the fields that upstream validates declaratively. Those errors omit the value. */
+export function unchanged(field: string, value: unknown, old: unknown): Errors {
+  return semanticEqual(value, old) ? NONE : [invalid(field, null, 'field is immutable')];
+}
+
 const TOKEN_SECONDS_MIN = 600;
 const TOKEN_SECONDS_MAX = 2 ** 32;
 

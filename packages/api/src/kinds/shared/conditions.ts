@@ -1,7 +1,7 @@
 /** Validates lists of conditions of the common type (`metav1.Condition`). */
 import { invalid, required, unique, withPaths } from '../../field-errors.ts';
 import type { Condition } from '../../generated/types.ts';
-import { atLeastZero, atMostBytes, type Errors, oneOf, optionalOneOf, qualifiedName } from './checks.ts';
+import { atLeastZero, atMostBytes, type Errors, oneOf, qualifiedName, requiredAs } from './checks.ts';
 
 const STATUSES = ['False', 'True', 'Unknown'];
 const REASON_BYTES_MAX = 1024;
@@ -15,9 +15,9 @@ const WRONG_REASON =
 export function* validateConditions(conditions: readonly Condition[] | undefined, path: string): Errors {
   const types = new Set<string>();
   for (const [condition, at] of withPaths(conditions, path)) {
-    yield* unique(`${at}.type`, condition.type, types);
-    yield* qualifiedName(`${at}.type`, condition.type);
-    yield* optionalOneOf(`${at}.status`, condition.status ?? '', STATUSES);
+    yield* unique(at, condition.type, types);
+    yield* requiredAs(qualifiedName, `${at}.type`, condition.type);
+    yield* oneOf(`${at}.status`, condition.status, STATUSES);
     yield* validateDetails(condition, at);
   }
 }

@@ -1,9 +1,9 @@
 /** Validates metadata: names, labels, owners, finalizers, and fields that may not change. */
-import { type FieldError, forbidden, invalid, ratcheted, required } from '../../field-errors.ts';
+import { type FieldError, forbidden, invalid, ratcheted, required, withPaths } from '../../field-errors.ts';
 import type { ObjectMeta, OwnerReference } from '../../generated/types.ts';
 import type { KubeObject } from '../../meta.ts';
 import { dns1123LabelErrors, qualifiedNameErrors } from '../../names.ts';
-import { because, type Errors, immutable, nonNegative } from './checks.ts';
+import { because, type Errors, immutable, nonNegative, unchanged } from './checks.ts';
 import { validateAnnotations, validateLabels } from './labels.ts';
 
 export interface MetaRules {
@@ -49,14 +49,14 @@ function* validateNamespace(namespace: string | undefined, isNamespaced: boolean
 
 function* validateOwnerReferences(owners: readonly OwnerReference[], path: string): Errors {
   let controller: string | undefined;
-  for (const owner of owners) {
+  for (const [owner, at] of withPaths(owners, path)) {
     const { apiVersion, kind, name } = owner;
-    if (!/^([^/]*\/)?[^/]+$/.test(apiVersion))
-      yield* ratcheted([invalid(`${path}.apiVersion`, apiVersion, 'version must not be empty')]);
-    for (const field of ['kind', 'name', 'uid'] as const)
-      if (!owner[field]) yield invalid(`${path}.${field}`, '', 'must not be empty');
+    if (!apiVersion) yield* ratcheted([required(`${at}.apiVersion`)]);
+    else if (!/^([^/]*\/)?[^/]+$/.test(apiVersion))
+      yield* ratcheted([invalid(`${at}.apiVersion`, apiVersion, 'must be <group>/<version> or <version>')]);
+    for (const field of ['kind', 'name', 'uid'] as const) if (!owner[field]) yield required(`${at}.${field}`);
     if (apiVersion === 'v1' && kind === 'Event')
-      yield invalid(path, owner, '/v1, Kind=Event is disallowed from being an owner');
+      yield invalid(at, owner, '/v1, Kind=Event is disallowed from being an owner');
     if (owner.controller !== true) continue;
     if (controller === undefined) controller = `${kind}/${name}`;
     else {
@@ -94,8 +94,8 @@ export function* validateObjectMetaUpdate(
   yield* addedWhileDeleting(meta, old);
   yield* immutable('metadata.name', meta.name, old.name);
   yield* immutable('metadata.namespace', meta.namespace ?? '', old.namespace ?? '');
-  yield* immutable('metadata.uid', meta.uid, old.uid);
-  yield* immutable('metadata.creationTimestamp', meta.creationTimestamp, old.creationTimestamp);
+  yield* unchanged('metadata.uid', meta.uid, old.uid);
+  yield* unchanged('metadata.creationTimestamp', meta.creationTimestamp, old.creationTimestamp);
   yield* validateMutableFields(meta, acceptsAnyFinalizer);
 }
 

@@ -15,7 +15,7 @@ const OLD_LABELS = new Map(
     'app.kubernetes.io/created-by': 'deprecated since v1.9',
     'scheduler.alpha.kubernetes.io/preferAvoidPods':
       'deprecated since v1.22; use Taints and Tolerations instead',
-    'node-role.kubernetes.io/master': `use "${CONTROL_PLANE_ROLE}" instead`,
+    'node-role.kubernetes.io/master': `deprecated since v1.20; use "${CONTROL_PLANE_ROLE}" instead`,
   }),
 );
 

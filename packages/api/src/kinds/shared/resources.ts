@@ -1,10 +1,18 @@
 /** Validates resource names and quantities in containers, pods, ResourceQuotas and LimitRanges. */
-import { forbidden, invalid, notSupported, ratcheted, required } from '../../field-errors.ts';
-import type { PodSpec, ResourceRequirements } from '../../generated/types.ts';
+import {
+  forbidden,
+  ifEnabled,
+  invalid,
+  notSupported,
+  ratcheted,
+  required,
+  withPaths,
+} from '../../field-errors.ts';
+import type { Container, PodSpec, ResourceRequirements } from '../../generated/types.ts';
 import { ownValue } from '../../helpers/own-value.ts';
 import { podLimits, podRequests, quantityOf, resourceAmounts } from '../../helpers/pod-resources.ts';
 import { qualifiedNameErrors } from '../../names.ts';
-import { bytesOf, compareQuantities, formatQuantity, isQuantity, parseQuantity } from '../../quantity.ts';
+import { compareQuantities, formatQuantity, isQuantity, parseQuantity } from '../../quantity.ts';
 import { because, type Errors } from './checks.ts';
 
 type Quantities = Readonly<Record<string, string | number>> | undefined;
@@ -41,6 +49,8 @@ const STANDARD = new Set([
 const QUOTA = new Set([...STANDARD].filter((name) => name !== 'storage'));
 const NANOS_PER_UNIT = 1_000_000_000n;
 
+/** These resources have no requests. Both belong to features that are off by default. */
+export const isLimitOnly = (name: string) => name === 'swap' || name === 'pids';
 export const isPageSize = (name: string) => name.startsWith('hugepages-');
 const isHugePages = (name: string) => isPageSize(name) || name.startsWith('requests.hugepages-');
 /** Resources that Kubernetes defines: those without a domain, or in `kubernetes.io`. */
@@ -97,7 +107,7 @@ export function* validateAmount(name: string, amount: string | number, path: str
   const { nanos } = parseQuantity(amount);
   if (nanos < 0n) yield invalid(path, String(amount), 'must be greater than or equal to 0');
   const isWhole = nanos % NANOS_PER_UNIT === 0n;
-  if (!isWhole && (COUNTED.includes(name) || isExtendedResource(name)))
+  if (!isWhole && (COUNTED.includes(name) || name === 'pids' || isExtendedResource(name)))
     yield invalid(path, String(amount), 'must be an integer');
 }
 
@@ -108,7 +118,7 @@ export function* positiveAmount(amount: string | number, path: string): Errors {
 
 export function* notBelowZero(amount: string | number, path: string): Errors {
   if (isQuantity(amount) && parseQuantity(amount).nanos < 0n)
-    yield invalid(path, bytesOf(amount), 'must be a valid resource quantity');
+    yield invalid(path, String(amount), 'must be a valid resource quantity');
 }
 
 /** Checks that a huge pages quantity is a multiple of the page size. */
@@ -140,6 +150,7 @@ export function* validateRequirements(
     const at = `${path}.requests[${name}]`;
     yield* nameCheck(name, at);
     yield* validateAmount(name, amount, at);
+    if (isLimitOnly(name)) continue;
     yield* validateAgainstLimit(name, amount, limits, `${path}.requests`);
     yield* validatePages(name, amount, at);
   }
@@ -176,9 +187,10 @@ function* validateAgainstLimit(
  * Validates a pod's `spec.resources`. The pod's requests must cover the sum of its containers' requests, and
  * no container's limit may exceed the pod's limit.
  */
-export function* validatePodRequirements(spec: PodSpec, path: string): Errors {
+export function* validatePodRequirements(spec: PodSpec, specPath: string): Errors {
   const { resources } = spec;
   if (resources === undefined) return;
+  const path = `${specPath}.resources`;
   if (spec.os?.name === 'windows') {
     yield* ratcheted([forbidden(path, 'may not be set for a windows pod')]);
     return;
@@ -186,6 +198,15 @@ export function* validatePodRequirements(spec: PodSpec, path: string): Errors {
   if (resources.claims !== undefined)
     yield forbidden(`${path}.claims`, 'claims may not be set for Resources at pod-level');
   yield* validateRequirements(resources, path, function* podLevelName(name, at) {
+    if (name === 'pids') {
+      const isLimit = at.startsWith(`${path}.limits`);
+      return yield forbidden(
+        at,
+        isLimit
+          ? 'requires the PerPodPIDLimit feature gate'
+          : 'pids may only be specified in limits, not requests',
+      );
+    }
     const errors = [...validateResourceName(name, at)];
     yield* errors;
     if (errors.length > 0 || POD_LEVEL_RESOURCES.has(name) || isPageSize(name)) return;
@@ -210,13 +231,22 @@ export function* validatePodRequirements(spec: PodSpec, path: string): Errors {
       Object.entries(podLimits(containers)).filter(([name]) => isPageSize(name)),
     ),
   );
-  for (const [index, container] of (spec.containers ?? []).entries()) {
-    for (const [name, limit] of Object.entries(container.resources?.limits ?? {})) {
+
+  const withinPodLimits = function* (
+    { resources: own }: Container,
+    pathOf: (name: string) => string,
+  ): Errors {
+    for (const [name, limit] of Object.entries(own?.limits ?? {})) {
       const most = ownValue(resources.limits, name);
       if (most === undefined || compareQuantities(limit, most) <= 0) continue;
-      const why = `must be less than or equal to pod limits of ${most}`;
-      yield invalid(`${path}.containers[${index}][${name}].limits`, String(limit), why);
+      yield invalid(pathOf(name), String(limit), `must be less than or equal to pod limits of ${most}`);
     }
+  };
+  for (const [container, at] of withPaths(spec.containers, `${path}.containers`))
+    yield* withinPodLimits(container, (name) => `${at}[${name}].limits`);
+  for (const [container, at] of withPaths(spec.initContainers, `${specPath}.initContainers`)) {
+    const errors = withinPodLimits(container, (name) => `${at}.resources.limits[${name}]`);
+    yield* ratcheted(ifEnabled('PodLevelResourcesFixInitContainerLimits', errors));
   }
 }
 

@@ -42,6 +42,8 @@ export interface TablePrinter<T extends KubeObject> {
   cells(object: T, nowMs: number): Cell[];
   /** Sorts the rows. Without it, they keep the order of the list. */
   order?(a: T, b: T): number;
+  /** Returns the name of the listed object whose row is marked `(default)`. */
+  defaultOf?(objects: readonly T[]): string | undefined;
   /** The row's conditions. kubectl greys out a row that has the Completed condition. */
   conditions?(object: T): RowCondition[];
 }

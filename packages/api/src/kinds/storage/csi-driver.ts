@@ -2,7 +2,7 @@ import { duplicate, invalid, ratcheted, withPaths } from '../../field-errors.ts'
 import type { CSIDriver } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { type Errors, immutable, optionalOneOf, tokenSeconds } from '../shared/checks.ts';
+import { type Errors, immutable, optionalOneOf, tokenSeconds, unchanged } from '../shared/checks.ts';
 import { NONE, UNSET, withNameAndAge } from '../shared/table.ts';
 
 export const csiDriverRules: KindRules<CSIDriver> = {
@@ -60,9 +60,8 @@ function* validateCsiDriver({ spec }: CSIDriver, old?: CSIDriver): Errors {
     yield* optionalOneOf('spec.volumeLifecycleModes', mode, LIFECYCLE_MODES);
   yield* ratcheted(validateKubeletSettings(spec));
   if (old === undefined) return;
-  // The misspelling `attachedRequired` is intentional, because upstream's error has it too.
-  yield* immutable('spec.attachedRequired', spec.attachRequired, old.spec.attachRequired);
-  yield* immutable('spec.volumeLifecycleModes', spec.volumeLifecycleModes, old.spec.volumeLifecycleModes);
+  yield* immutable('spec.attachRequired', spec.attachRequired, old.spec.attachRequired);
+  yield* unchanged('spec.volumeLifecycleModes', spec.volumeLifecycleModes, old.spec.volumeLifecycleModes);
 }
 
 const UPDATE_PERIOD_SECONDS_MIN = 10;

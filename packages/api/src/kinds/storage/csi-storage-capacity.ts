@@ -1,6 +1,6 @@
 import type { CSIStorageCapacity } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { dnsSubdomain, type Errors, immutable } from '../shared/checks.ts';
+import { dnsSubdomain, type Errors, immutable, requiredAs } from '../shared/checks.ts';
 import { validateLabelSelector } from '../shared/labels.ts';
 import { nodeTermWarnings, oldLabel } from '../shared/node-labels.ts';
 import { validateAmount } from '../shared/resources.ts';
@@ -23,7 +23,7 @@ export const csiStorageCapacityRules: KindRules<CSIStorageCapacity> = {
 function* validateCsiStorageCapacity(capacity: CSIStorageCapacity, old?: CSIStorageCapacity): Errors {
   if (old === undefined) {
     yield* validateLabelSelector(capacity.nodeTopology, 'nodeTopology');
-    yield* dnsSubdomain('storageClassName', capacity.storageClassName);
+    yield* requiredAs(dnsSubdomain, 'storageClassName', capacity.storageClassName);
   } else {
     yield* immutable('nodeTopology', capacity.nodeTopology, old.nodeTopology);
     yield* immutable('storageClassName', capacity.storageClassName, old.storageClassName);

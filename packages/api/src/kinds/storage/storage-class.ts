@@ -1,11 +1,11 @@
 import { duplicate, invalid, ratcheted, required, tooLong } from '../../field-errors.ts';
 import type { StorageClass } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
-import { isDefaultClass } from '../../helpers/default-class.ts';
+import { defaultClassName } from '../../helpers/default-class.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { labelKeyErrors } from '../../names.ts';
 import { ageOf } from '../shared/age.ts';
-import { because, type Errors, immutable, oneOf, optionalOneOf, qualifiedName } from '../shared/checks.ts';
+import { because, type Errors, oneOf, optionalOneOf, qualifiedName, unchanged } from '../shared/checks.ts';
 import { oldLabel } from '../shared/node-labels.ts';
 import { columns } from '../shared/table.ts';
 
@@ -23,10 +23,12 @@ export const storageClassRules: KindRules<StorageClass> = {
       'AllowVolumeExpansion',
       'Age',
     ),
+    // As upstream does, mark only the class that takes effect, and only in a list.
+    defaultOf: defaultClassName,
     cells: (storageClass, nowMs) => {
       const { name, creationTimestamp } = storageClass.metadata;
       return [
-        isDefaultClass(storageClass) ? `${name} (default)` : name,
+        name,
         storageClass.provisioner,
         storageClass.reclaimPolicy ?? 'Delete',
         storageClass.volumeBindingMode ?? 'Immediate',
@@ -53,9 +55,9 @@ function* validateStorageClass(storageClass: StorageClass, old?: StorageClass): 
   yield* oneOf('volumeBindingMode', storageClass.volumeBindingMode, ['Immediate', 'WaitForFirstConsumer']);
   yield* ratcheted(validateTopologies(storageClass.allowedTopologies ?? []));
   if (old === undefined) return;
-  yield* immutable('parameters', storageClass.parameters ?? {}, old.parameters ?? {});
+  yield* unchanged('parameters', storageClass.parameters ?? {}, old.parameters ?? {});
   for (const field of ['provisioner', 'reclaimPolicy', 'volumeBindingMode'] as const)
-    yield* immutable(field, storageClass[field], old[field]);
+    yield* unchanged(field, storageClass[field], old[field]);
 }
 
 export function* validateDriver(field: string, name: string | undefined): Errors {

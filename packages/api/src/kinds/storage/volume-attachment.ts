@@ -2,7 +2,7 @@ import { forbidden, invalid, required, tooLong } from '../../field-errors.ts';
 import type { VolumeAttachment } from '../../generated/types.ts';
 import { CLIENT_METADATA, type KindRules } from '../../kind-rules.ts';
 import { validateInlineVolume } from '../core/persistent-volume/validation.ts';
-import { dnsSubdomain, type Errors, immutable } from '../shared/checks.ts';
+import { dnsSubdomain, type Errors, unchanged } from '../shared/checks.ts';
 import { withNameAndAge } from '../shared/table.ts';
 import { validateCsiDriverName } from '../shared/volume-sources.ts';
 
@@ -40,12 +40,10 @@ function* validateVolumeAttachment(attachment: VolumeAttachment, old?: VolumeAtt
     if (code < 0 && code !== old?.status?.[field]?.errorCode)
       yield invalid(`status.${field}.errorCode`, code, 'must be between 0 and 2147483647, inclusive');
     if (Buffer.byteLength(status?.[field]?.message ?? '') > ERROR_BYTES_MAX)
-      // As in upstream, the error message states the size limit for metadata, although this field has a
-      // different limit.
-      yield tooLong(`status.${field}.message`, METADATA_BYTES_MAX);
+      yield tooLong(`status.${field}.message`, ERROR_BYTES_MAX);
   }
   if (old !== undefined) {
-    yield* immutable('spec', spec, old.spec);
+    yield* unchanged('spec', spec, old.spec);
     return;
   }
   const { persistentVolumeName: name } = spec.source;

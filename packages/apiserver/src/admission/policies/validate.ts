@@ -194,7 +194,7 @@ export function* validatingBindingErrors(binding: ValidatingAdmissionPolicyBindi
   }
   if (actions.includes('Deny') && actions.includes('Warn'))
     yield invalid(field, actions, `must not contain both Deny and Warn (${REPEATED})`);
-  if (actions.length === 0) yield required(field, 'at least one validation action is required');
+  if (actions.length === 0) yield required(field);
 }
 
 export function* mutatingBindingErrors(binding: MutatingAdmissionPolicyBinding): Errors {

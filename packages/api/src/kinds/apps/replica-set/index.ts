@@ -4,6 +4,7 @@ import { formatLabelSelector } from '../../../selectors/labels.ts';
 import { type Errors, immutable, nonNegative } from '../../shared/checks.ts';
 import { defaultPodTemplate } from '../../shared/pod-template/defaults.ts';
 import { onNewSpec } from '../../shared/warnings.ts';
+import { validateWorkloadAnnotations } from '../../shared/workload-annotations.ts';
 import {
   namedWorkloadWarnings,
   replicaPrinter,
@@ -20,7 +21,7 @@ export const replicaSetRules: KindRules<ReplicaSet> = {
   desiredState: ({ spec }) => spec,
   firstStatus: () => ({ replicas: 0 }),
   validate: validateReplicaSet,
-  validateStatus: validateReplicaSetStatus,
+  validateStatus: (set, old) => [...validateWorkloadAnnotations(set, old), ...validateReplicaSetStatus(set)],
   warnings: onNewSpec(namedWorkloadWarnings),
   scale: scaleOfReplicas(({ spec }) => spec.selector, 'apps'),
   fields: replicaFields,
@@ -33,9 +34,11 @@ function defaultReplicaSet(set: ReplicaSet): void {
   set.spec.replicas ??= 1;
 }
 
-function* validateReplicaSet({ spec }: ReplicaSet, old?: ReplicaSet): Errors {
+function* validateReplicaSet(set: ReplicaSet, old?: ReplicaSet): Errors {
+  const { spec } = set;
   yield* nonNegative('spec.replicas', spec.replicas);
   yield* nonNegative('spec.minReadySeconds', spec.minReadySeconds);
   yield* validateReplicaTemplate(spec);
+  yield* validateWorkloadAnnotations(set, old);
   if (old !== undefined) yield* immutable('spec.selector', spec.selector, old.spec.selector);
 }

@@ -23,6 +23,7 @@ export const horizontalPodAutoscalerRules: KindRules<HorizontalPodAutoscaler> = 
   needsSpec: true,
   conversions: { 'autoscaling/v1': { fromStored: toAutoscalerV1, toStored: fromAutoscalerV1 } },
   applyDefaults: defaultHorizontalPodAutoscaler,
+  desiredState: ({ spec }) => spec,
   firstStatus: () => ({ desiredReplicas: 0 }),
   validate: validateHorizontalPodAutoscaler,
   validateStatus: validateAutoscalerStatus,

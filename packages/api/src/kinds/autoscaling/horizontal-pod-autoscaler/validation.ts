@@ -1,10 +1,13 @@
 import {
   forbidden,
+  ifEnabled,
   invalid,
   notSupported,
   ratcheted,
   required,
+  unlessEnabled,
   validateEach,
+  withPaths,
 } from '../../../field-errors.ts';
 import type {
   CrossVersionObjectReference,
@@ -14,7 +17,6 @@ import type {
   MetricSpec,
   MetricTarget,
 } from '../../../generated/types.ts';
-import type { ValidationOptions } from '../../../kind-rules.ts';
 import { isQuantity, parseQuantity } from '../../../quantity.ts';
 import {
   aboveZero,
@@ -31,15 +33,14 @@ import { validateAmount, validateContainerResourceName } from '../../shared/reso
 export function* validateHorizontalPodAutoscaler(
   { spec }: HorizontalPodAutoscaler,
   old?: HorizontalPodAutoscaler,
-  _subresource?: string,
-  options: ValidationOptions = {},
 ): Errors {
   const { minReplicas, maxReplicas, metrics = [], behavior } = spec;
-  // If `minReplicas: 0` was stored while the feature gate was on, it stays valid.
-  const least = options.allowsScaleToZero === true || old?.spec.minReplicas === 0 ? 0 : 1;
-  if (minReplicas !== undefined && minReplicas < least)
-    yield invalid('spec.minReplicas', minReplicas, `must be greater than or equal to ${least}`);
-  if (maxReplicas === 0) yield required('spec.maxReplicas', 'must be set and greater than 0');
+  yield* ifEnabled('HPAScaleToZero', nonNegative('spec.minReplicas', minReplicas));
+  if (minReplicas !== undefined && minReplicas < 1) {
+    const error = invalid('spec.minReplicas', minReplicas, 'must be greater than or equal to 1');
+    yield* unlessEnabled('HPAScaleToZero', minReplicas === 0 ? ratcheted([error]) : [error]);
+  }
+  if (maxReplicas === 0) yield required('spec.maxReplicas');
   if (maxReplicas < 0) yield invalid('spec.maxReplicas', maxReplicas, 'must be greater than or equal to 1');
   if (minReplicas !== undefined && maxReplicas < minReplicas)
     yield invalid('spec.maxReplicas', maxReplicas, 'must be greater than or equal to `minReplicas`');
@@ -195,6 +196,8 @@ function* validateScalingPolicy({ type, value, periodSeconds }: HPAScalingPolicy
 }
 
 export function* validateAutoscalerStatus({ status }: HorizontalPodAutoscaler): Errors {
+  for (const [{ observedGeneration }, at] of withPaths(status?.conditions, 'status.conditions'))
+    yield* nonNegative(`${at}.observedGeneration`, observedGeneration);
   yield* nonNegative('status.currentReplicas', status?.currentReplicas);
   yield* nonNegative('status.desiredReplicas', status?.desiredReplicas);
 }

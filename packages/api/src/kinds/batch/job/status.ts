@@ -7,6 +7,7 @@ import { duplicate, type FieldError, invalid, OMITTED, required, withPaths } fro
 import type { Job, JobStatus } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
 import { type Errors, nonNegative } from '../../shared/checks.ts';
+import { PARENT_GROUP, validateWorkloadAnnotations } from '../../shared/workload-annotations.ts';
 import { countIndexes, firstSharedIndex } from './indexes.ts';
 
 const PATH = 'status';
@@ -14,6 +15,7 @@ const CONDITIONS = `${PATH}.conditions`;
 
 export function* validateJobStatus(job: Job, old: Job): Errors {
   const [status, before] = [job.status ?? {}, old.status ?? {}];
+  yield* validateWorkloadAnnotations(job, old, PARENT_GROUP);
   for (const field of ['active', 'succeeded', 'failed', 'ready', 'terminating'] as const)
     yield* nonNegative(`${PATH}.${field}`, status[field]);
   yield* validateUncounted(status);

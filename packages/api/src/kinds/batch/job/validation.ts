@@ -12,6 +12,7 @@ import {
 } from '../../shared/checks.ts';
 import { validateLabelSelector } from '../../shared/labels.ts';
 import { validatePodTemplateSpec } from '../../shared/pod-template/spec.ts';
+import { PARENT_GROUP, validateWorkloadAnnotations } from '../../shared/workload-annotations.ts';
 import { validateTemplateLabels } from '../../shared/workloads.ts';
 import { validateFailurePolicy, validateSuccessPolicy } from './policies.ts';
 import { validateGeneratedSelector } from './selector.ts';
@@ -21,14 +22,15 @@ const MANAGER_BYTES_MAX = 63;
 
 export function* validateJob(job: Job, old?: Job): Errors {
   const { spec } = job;
-  yield* ratcheted(validateGeneratedSelector(job));
+  if (old === undefined) yield* validateGeneratedSelector(job);
   yield* validateJobSpec(spec, 'spec');
   if (spec.selector === undefined) yield required('spec.selector');
   else yield* validateLabelSelector(spec.selector, 'spec.selector');
   if (spec.template !== undefined)
     yield* validateTemplateLabels(spec.template, spec.selector, 'spec.template');
-  yield* validatePodNames(job);
   if (old !== undefined) yield* validateJobUpdate(job, old);
+  yield* validateWorkloadAnnotations(job, old, PARENT_GROUP);
+  yield* validatePodNames(job);
 }
 
 /** Checks that the pod host names of an indexed job, `<job name>-<index>`, are valid DNS labels. */
@@ -53,7 +55,7 @@ export function* validateJobSpec(spec: JobSpec, path: string): Errors {
   ] as const;
   for (const field of counts) yield* nonNegative(`${path}.${field}`, spec[field]);
   if (spec.maxFailedIndexes !== undefined && spec.backoffLimitPerIndex === undefined)
-    yield required(`${path}.backoffLimitPerIndex`, 'when maxFailedIndexes is specified');
+    yield required(`${path}.backoffLimitPerIndex`, 'must be set when maxFailedIndexes is set');
   if (spec.managedBy !== undefined) {
     yield* domainPrefixedPath(`${path}.managedBy`, spec.managedBy);
     if (spec.managedBy.length > MANAGER_BYTES_MAX) yield tooLong(`${path}.managedBy`, MANAGER_BYTES_MAX);

@@ -5,6 +5,8 @@ import {
   invalid,
   ratcheted,
   required,
+  tooMany,
+  unique,
   validateEach,
   withPaths,
 } from '../../../field-errors.ts';
@@ -19,7 +21,15 @@ import type { KindRules } from '../../../kind-rules.ts';
 import { configMapKeyErrors, SUBDOMAIN_CHARACTERS_MAX } from '../../../names.ts';
 import { complete } from '../../../schema/index.ts';
 import { cidr, cidrWarnings } from '../../shared/addresses.ts';
-import { aboveZero, because, dnsLabel, dnsSubdomain, type Errors, requiredAs } from '../../shared/checks.ts';
+import {
+  aboveZero,
+  because,
+  dnsLabel,
+  dnsSubdomain,
+  type Errors,
+  qualifiedName,
+  requiredAs,
+} from '../../shared/checks.ts';
 import { validateTaints } from '../../shared/pod-template/affinity.ts';
 import { canonicalizeResources, validateAmount } from '../../shared/resources.ts';
 import { validateNodeAnnotations } from './annotations.ts';
@@ -84,10 +94,24 @@ function* validateNode(node: Node, old?: Node): Errors {
     }
   }
   yield* ratcheted(validateDeclaredFeatures(node.status?.declaredFeatures ?? []));
+  yield* validatePreemptionPolicy(node.spec?.podPreemptionPolicy?.disableResizePreemption ?? []);
   if (old !== undefined) yield* validateNodeUpdate(node, old);
   else yield* aboveZero('metadata.nodeSwapStatus.capacity', node.status?.nodeInfo?.swap?.capacity);
   if (!semanticEqual(podCidrsOf(node.spec), podCidrsOf(old?.spec)))
     yield* validatePodCidrs(podCidrsOf(node.spec));
+}
+
+const PREEMPTION_OWNERS_MAX = 20;
+
+/** Each entry names a controller that has disabled preemption for resizes on this node. */
+function* validatePreemptionPolicy(owners: readonly string[]): Errors {
+  const path = 'spec.podPreemptionPolicy.disableResizePreemption';
+  if (owners.length > PREEMPTION_OWNERS_MAX) return yield tooMany(path, owners.length, PREEMPTION_OWNERS_MAX);
+  const seen = new Set<string>();
+  for (const [owner, at] of withPaths(owners, path)) {
+    yield* qualifiedName(at, owner);
+    yield* unique(at, owner, seen);
+  }
 }
 
 const FEATURE_NAME = /^[A-Z][a-zA-Z0-9]*(\/[a-zA-Z][a-zA-Z0-9]*)*$/;
@@ -124,13 +148,14 @@ function* validateNodeUpdate(node: Node, old: Node): Errors {
     if (seen.has(key)) yield duplicate(`status.addresses[${index}]`, address);
     seen.add(key);
   }
-  const before = podCidrsOf(old.spec);
-  if (before.length > 0 && !semanticEqual(podCidrsOf(node.spec), before)) {
+  const [ranges, before] = [podCidrsOf(node.spec), podCidrsOf(old.spec)];
+  if (before.length > 0 && ranges.length === 0)
+    yield invalid('spec.podCIDRs', null, 'field cannot be cleared once set');
+  else if (before.length > 0 && !semanticEqual(ranges, before))
     yield forbidden('spec.podCIDRs', 'node updates may not change podCIDR except from "" to valid');
-  }
-  if (old.spec?.providerID && node.spec?.providerID !== old.spec.providerID) {
-    yield forbidden('spec.providerID', 'node updates may not change providerID except from "" to valid');
-  }
+  const { providerID } = node.spec ?? {};
+  if (old.spec?.providerID && providerID !== old.spec.providerID)
+    yield invalid('spec.providerID', null, `field cannot be ${providerID ? 'modified' : 'cleared'} once set`);
   yield* validateConfigSources(node);
   if ((node.spec?.externalID ?? '') !== (old.spec?.externalID ?? ''))
     yield forbidden('spec.externalID', 'may not be updated');

@@ -1,24 +1,31 @@
-import type { Pod, PodSpec, PodStatus, ResourceRequirements } from '../../../generated/types.ts';
+import type {
+  Container,
+  HTTPGetAction,
+  Pod,
+  PodSpec,
+  PodStatus,
+  ResourceRequirements,
+} from '../../../generated/types.ts';
 import { podLimits, podRequests, quantityOf, type ResourceAmounts } from '../../../helpers/pod-resources.ts';
-import { semanticEqual } from '../../../helpers/semantic-equal.ts';
+import { compareQuantities } from '../../../quantity.ts';
 import {
   defaultHostPorts,
   defaultPodSpec,
   dropInitContainerAnnotations,
 } from '../../shared/pod-template/defaults.ts';
-import { hasBadAmounts, isPageSize } from '../../shared/resources.ts';
+import { hasBadAmounts, isLimitOnly, isPageSize } from '../../shared/resources.ts';
 
 /**
  * Sets a pod's defaults, including those that do not apply to pod templates: missing requests are copied from
- * limits, and service links are enabled.
+ * limits, probes use HTTP/1.1, and service links are enabled.
  */
 export function defaultPod(pod: Pod): void {
   pod.spec ??= { containers: [] };
   defaultPodSpec(pod.spec);
-  for (const container of [...(pod.spec.containers ?? []), ...(pod.spec.initContainers ?? [])]) {
+  for (const container of runningContainers(pod.spec)) {
     requestWhatIsLimited(container.resources);
+    for (const action of httpActions(container)) if (action !== undefined) action.protocol ??= 'HTTP1';
   }
-  defaultPodLevelResources(pod.spec);
   if ((pod.spec.terminationGracePeriodSeconds ?? 0) < 0) pod.spec.terminationGracePeriodSeconds = 1;
   pod.spec.enableServiceLinks ??= true;
   if (pod.spec.hostNetwork === true) defaultHostPorts(pod.spec);
@@ -36,43 +43,68 @@ function mirrorPodIp(status: PodStatus): void {
   else if (first) status.podIP = first;
 }
 
+function runningContainers({ containers, initContainers }: PodSpec): Container[] {
+  return [...(containers ?? []), ...(initContainers ?? [])];
+}
+
+function httpActions(container: Container | undefined): (HTTPGetAction | undefined)[] {
+  const { livenessProbe, readinessProbe, startupProbe, lifecycle } = container ?? {};
+  const handlers = [livenessProbe, readinessProbe, startupProbe, lifecycle?.postStart, lifecycle?.preStop];
+  return handlers.map((handler) => handler?.httpGet);
+}
+
 /**
- * Restores the stored pod-level resources if an update only adds defaults to them. Pods stored by older
- * kubelab versions lack some. Adding those would count as a change to the spec, and the update would be
- * rejected.
+ * Removes the default `protocol` where the stored pod has none, because it predates the field. Adding it would
+ * count as a change to the spec, and the update would be rejected.
  */
-export function keepStoredPodLevelResources({ spec }: Pod, old: Pod): void {
-  const { resources } = old.spec;
-  if (resources === undefined) return;
-  const defaulted = { ...old.spec, resources: { ...resources } };
-  defaultPodLevelResources(defaulted);
-  if (semanticEqual(spec.resources, defaulted.resources)) spec.resources = resources;
+export function keepStoredProtocols({ spec }: Pod, old: Pod): void {
+  const stored = runningContainers(old.spec).flatMap(httpActions);
+  for (const [index, action] of runningContainers(spec).flatMap(httpActions).entries())
+    if (action?.protocol === 'HTTP1' && stored[index]?.protocol === undefined) delete action.protocol;
 }
 
 function requestWhatIsLimited(resources: ResourceRequirements | undefined): void {
   if (resources?.limits === undefined) return;
-  resources.requests = { ...resources.limits, ...resources.requests };
+  const limits = Object.entries(resources.limits).filter(([name]) => !isLimitOnly(name));
+  if (limits.length > 0) resources.requests = { ...Object.fromEntries(limits), ...resources.requests };
 }
 
+const isCompute = (name: string) => name === 'cpu' || name === 'memory';
+const isPodLevel = (name: string) => isCompute(name) || isPageSize(name);
+
 /**
- * Completes the pod-level resources, if the pod sets any. A huge pages limit defaults to the sum of the
- * containers' limits. If the pod then has limits, a request defaults to the sum of the containers' requests,
- * or to the pod-level limit if no container requests the resource.
+ * Completes the pod-level resources, if the pod sets any. This runs after mutating admission, so that it counts
+ * injected containers and a LimitRange's defaults.
  */
-function defaultPodLevelResources(spec: PodSpec): void {
+export function defaultPodLevelResources(spec: PodSpec): void {
   const { resources, initContainers } = spec;
   if (resources === undefined || hasBadAmounts(spec)) return;
-  const { limits, requests } = resources;
-  if (Object.keys({ ...limits, ...requests }).length === 0) return;
+  if (!Object.keys({ ...resources.limits, ...resources.requests }).some(isPodLevel)) return;
   const ofContainers = { spec: { containers: spec.containers ?? [], initContainers } };
-  const pages = quantitiesOf(
-    podLimits(ofContainers),
-    (name) => isPageSize(name) && requests?.[name] === undefined,
-  );
-  if (Object.keys({ ...pages, ...limits }).length === 0) return;
-  resources.limits = { ...pages, ...limits };
-  const totals = quantitiesOf(podRequests(ofContainers), (name) => name === 'cpu' || name === 'memory');
-  resources.requests = { ...resources.limits, ...totals, ...requests };
+  const totalLimits = podLimits(ofContainers);
+
+  // A huge pages limit defaults to the sum of the containers' limits.
+  const isOpenPageSize = (name: string) => isPageSize(name) && resources.requests?.[name] === undefined;
+  const limits = { ...quantitiesOf(totalLimits, isOpenPageSize), ...resources.limits };
+
+  // A request defaults to the sum of the containers' requests, or else to the pod's limit.
+  const requests = {
+    ...Object.fromEntries(Object.entries(limits).filter(([name]) => isPodLevel(name))),
+    ...quantitiesOf(podRequests(ofContainers), isCompute),
+    ...resources.requests,
+  };
+
+  // If every container has a limit, the pod's limit defaults to their sum, but is not below its request.
+  const containers = [...runningContainers(spec), ...(spec.ephemeralContainers ?? [])];
+  const isLimited = (name: string) => containers.every((one) => one.resources?.limits?.[name] !== undefined);
+  for (const [name, total] of Object.entries(quantitiesOf(totalLimits, isPodLevel))) {
+    const request = requests[name];
+    if (request !== undefined && isLimited(name))
+      limits[name] ??= compareQuantities(request, total) > 0 ? request : total;
+  }
+
+  resources.requests = requests;
+  if (Object.keys(limits).length > 0) resources.limits = limits;
 }
 
 function quantitiesOf(amounts: ResourceAmounts, isWanted: (name: string) => boolean): Record<string, string> {

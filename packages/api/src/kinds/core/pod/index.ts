@@ -1,16 +1,18 @@
 import type { Pod } from '../../../generated/types.ts';
+import { podQosClass } from '../../../helpers/pod-resources.ts';
 import { isPodTerminal } from '../../../helpers/pods.ts';
 import type { KindRules } from '../../../kind-rules.ts';
 import { copyAppArmorAnnotations } from '../../shared/pod-template/annotations.ts';
 import { mirrorServiceAccount } from '../../shared/pod-template/defaults.ts';
 import { podWarnings } from '../../shared/pod-template/warnings.ts';
 import { hostnameWarnings, onCreate } from '../../shared/warnings.ts';
-import { defaultPod, keepStoredPodLevelResources } from './defaults.ts';
+import { defaultPod, defaultPodLevelResources, keepStoredProtocols } from './defaults.ts';
 import { podFields } from './fields.ts';
 import { podQuota } from './quota.ts';
 import { validatePodStatus } from './status.ts';
 import {
   firstPodStatus,
+  keepOmittedResources,
   keepOmittedStatus,
   keepToEphemeralContainers,
   keepToResources,
@@ -29,10 +31,13 @@ export const podRules: KindRules<Pod> = {
     mirrorServiceAccount(pod.spec);
     mergeLabelKeys(pod);
     copyAppArmorAnnotations(pod);
+    defaultPodLevelResources(pod.spec);
+    pod.status = { ...pod.status, qosClass: podQosClass(pod) };
   },
   prepareForUpdate: (pod, old) => {
     mirrorServiceAccount(pod.spec);
-    keepStoredPodLevelResources(pod, old);
+    keepStoredProtocols(pod, old);
+    keepOmittedResources(pod, old);
   },
   statusIgnores: ['ownerReferences'],
   subresources: {

@@ -87,16 +87,16 @@ const MESSAGE_BYTES_MAX = 1024;
 export function* validateResourceHealth(
   status: ContainerStatus,
   list: string,
-  spec: PodSpec,
+  pod: Pod,
   path: string,
 ): Errors {
   if (list === 'ephemeralContainerStatuses') {
     yield forbidden(path, 'must not be specified in container status');
     return;
   }
-  const container = containerNamed(status.name, spec);
+  const container = containerNamed(status.name, pod.spec);
   for (const [{ name, resources }, place] of withPaths(status.allocatedResourcesStatus, path)) {
-    if (container !== undefined) yield* validateAllocatedName(name, container, `${place}.name`);
+    if (container !== undefined) yield* validateAllocatedName(name, container, pod, `${place}.name`);
     const ids = new Set<string>();
     for (const [{ resourceID, health = '', message }, at] of withPaths(resources, `${place}.resources`)) {
       yield* optionalOneOf(`${at}.health`, health, HEALTH);
@@ -107,13 +107,20 @@ export function* validateResourceHealth(
   }
 }
 
-function* validateAllocatedName(name: string, { resources }: Container, path: string): Errors {
+function* validateAllocatedName(name: string, container: Container, { status }: Pod, path: string): Errors {
+  const { resources } = container;
+  const { resourceClaimName, requestMappings = [] } = status?.extendedResourceClaimStatus ?? {};
+  const isForExtendedResource = requestMappings.some(
+    ({ containerName, requestName }) =>
+      containerName === container.name && name === `claim:${resourceClaimName}/${requestName}`,
+  );
+  if (isForExtendedResource) return;
   const claims = resources?.claims?.map(
     (claim) => `claim:${claim.name}${claim.request ? `/${claim.request}` : ''}`,
   );
   if (claims?.includes(name) || ownValue(resources?.requests, name) !== undefined) return;
   const what = name.startsWith('claim:')
-    ? "claims in a format 'claim:<claimName>/<request>' or 'claim:<claimName>' if request is empty"
+    ? "claims as 'claim:<claimName>/<requestName>' when container.resources.claims[*].request is set or 'claim:<claimName>' when it is empty"
     : 'requests';
   yield invalid(path, name, `must match one of the container's resource ${what}`);
 }

@@ -45,7 +45,7 @@ export function* validatePodStatus(pod: Pod, old: Pod): Errors {
       if (container.user?.linux !== undefined)
         yield* validateUser(container.user.linux, pod.spec, `${at}.user.linux`);
       if (container.allocatedResourcesStatus !== undefined)
-        yield* ratcheted(validateResourceHealth(container, kind, pod.spec, `${at}.allocatedResourcesStatus`));
+        yield* ratcheted(validateResourceHealth(container, kind, pod, `${at}.allocatedResourcesStatus`));
     }
 }
 
@@ -119,11 +119,15 @@ function* validateHostAddresses({ status }: Pod, old: Pod): Errors {
   yield* validateAddresses(list, old.status?.hostIPs ?? [], `${PATH}.hostIPs`);
 }
 
+/** An image may specify a higher user ID than a security context can. */
+const UID_MAX = 2 ** 32 - 1;
+
 type LinuxUser = NonNullable<NonNullable<ContainerStatus['user']>['linux']>;
 
 function* validateUser({ uid, gid, supplementalGroups }: LinuxUser, { os }: PodSpec, path: string): Errors {
   if (os?.name === 'windows') yield* ratcheted([forbidden(path, 'cannot be set for a windows pod')]);
-  yield* userId(`${path}.uid`, uid);
+  if (uid < 0 || uid > UID_MAX)
+    yield invalid(`${path}.uid`, uid, `must be between 0 and ${UID_MAX}, inclusive`);
   yield* userId(`${path}.gid`, gid);
   for (const [index, group] of (supplementalGroups ?? []).entries())
     yield* userId(`${path}.supplementalGroups[${index}]`, group);

@@ -1,12 +1,11 @@
 /** Changes that the server makes to a pod, and the fields that each subresource may change. */
 import type { Container, Pod, PodAffinityTerm, PodCondition } from '../../../generated/types.ts';
 import { ownValue } from '../../../helpers/own-value.ts';
-import { podQosClass } from '../../../helpers/pod-resources.ts';
 import { keepMetadata, replaceAll } from '../../shared/subresources.ts';
+import { defaultPodLevelResources } from './defaults.ts';
 
 export function firstPodStatus(pod: Pod): Pod['status'] {
-  // As in upstream, the QoS class is the one part of a new pod's status that the client can set.
-  const status: Pod['status'] = { phase: 'Pending', qosClass: pod.status?.qosClass || podQosClass(pod) };
+  const status: Pod['status'] = { phase: 'Pending' };
   if ((pod.spec.schedulingGates ?? []).length === 0) return status;
   const message = 'Scheduling is blocked due to non-empty scheduling gates';
   const lastTransitionTime = pod.metadata.creationTimestamp;
@@ -50,14 +49,22 @@ function mergeInto(
   term.labelSelector.matchExpressions = [...(term.labelSelector.matchExpressions ?? []), ...added];
 }
 
+/** An update cannot clear the pod-level resources, because older clients do not send them. */
+export function keepOmittedResources({ spec }: Pod, old: Pod): void {
+  if (old.spec.resources !== undefined) spec.resources ??= structuredClone(old.spec.resources);
+}
+
 /**
- * A status write cannot clear the QoS class or an observed generation, because older clients do not send
- * them.
+ * A status write cannot clear the QoS class, the names of generated claims or an observed generation, because
+ * older clients do not send them.
  */
 export function keepOmittedStatus(pod: Pod, { status: before = {} }: Pod): void {
   pod.status ??= {};
   const { status } = pod;
   if (!status.qosClass && before.qosClass) status.qosClass = before.qosClass;
+  if (before.resourceClaimStatuses) status.resourceClaimStatuses ??= before.resourceClaimStatuses;
+  if (before.extendedResourceClaimStatus)
+    status.extendedResourceClaimStatus ??= before.extendedResourceClaimStatus;
   // Several conditions may have the same type. They are paired in order.
   const byType = Map.groupBy(before.conditions ?? [], ({ type }) => type);
   keepObservedGeneration(status, before);
@@ -94,7 +101,10 @@ export function keepToResources(pod: Pod, old: Pod): void {
     resources: pod.spec.resources,
     containers,
     initContainers,
+    volumes: pod.spec.volumes,
   };
   replaceAll(pod, { ...old, metadata: pod.metadata, spec });
   keepMetadata(pod, old);
+  keepOmittedResources(pod, old);
+  defaultPodLevelResources(pod.spec);
 }

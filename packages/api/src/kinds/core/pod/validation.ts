@@ -1,5 +1,5 @@
 /** Validates pods: the whole spec when they are created, and the few fields that may change afterwards. */
-import { forbidden, invalid, ratcheted, required } from '../../../field-errors.ts';
+import { forbidden, invalid, ratcheted, required, withPaths } from '../../../field-errors.ts';
 import type { Container, Pod, PodSpec, Toleration } from '../../../generated/types.ts';
 import { isMirrorPod } from '../../../helpers/pods.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
@@ -7,6 +7,7 @@ import { isObject } from '../../../schema/values.ts';
 import { type Errors, isUserId, USER_ID_RANGE } from '../../shared/checks.ts';
 import { validateTolerations } from '../../shared/pod-template/affinity.ts';
 import {
+  containersOf,
   validatePodAnnotations,
   validatePodAnnotationsUpdate,
   validateProfilesMatch,
@@ -56,6 +57,9 @@ const UPDATABLE = [
   '`spec.activeDeadlineSeconds`',
   '`spec.tolerations` (only additions to existing tolerations)',
   '`spec.terminationGracePeriodSeconds` (allow it to be set to 1 if it was previously negative)',
+  '`spec.schedulingGates` (only deletions of existing scheduling gates)',
+  '`spec.nodeSelector` (only additions, and only while the pod has scheduling gates)',
+  '`spec.affinity.nodeAffinity` (only while the pod has scheduling gates)',
 ].join(',');
 
 function* validatePodUpdate(pod: Pod, old: Pod): Errors {
@@ -157,6 +161,22 @@ function* validateEphemeralUpdate(pod: Pod, old: Pod): Errors {
         `existing ephemeral containers "${before.name}" may not be changed\nchanged: ${changed}`,
       );
     }
+  }
+
+  // A new container must not inherit a status that was reported under its name.
+  const {
+    containerStatuses = [],
+    initContainerStatuses = [],
+    ephemeralContainerStatuses = [],
+  } = old.status ?? {};
+  const reported = new Set(
+    [...containerStatuses, ...initContainerStatuses, ...ephemeralContainerStatuses].map(({ name }) => name),
+  );
+  for (const [, { name }] of containersOf(old.spec)) reported.delete(name);
+  for (const [{ name }, at] of withPaths(pod.spec.ephemeralContainers, path)) {
+    if (!reported.has(name)) continue;
+    const why = "the name may not be reused until the previous container's status is removed";
+    yield forbidden(`${at}.name`, `a status for container "${name}" is still present; ${why}`);
   }
 }
 

@@ -4,7 +4,7 @@ import { invalid, ratcheted, required, tooLong } from '../../../field-errors.ts'
 import type { Secret } from '../../../generated/types.ts';
 import type { KindRules } from '../../../kind-rules.ts';
 import { configMapKeyErrors } from '../../../names.ts';
-import { because, type Errors, immutable } from '../../shared/checks.ts';
+import { because, type Errors, unchanged } from '../../shared/checks.ts';
 import { byPlainName } from '../../shared/quota.ts';
 import { withNameAndAge } from '../../shared/table.ts';
 import { BYTES_MAX, validateFrozen } from '../config-map.ts';
@@ -33,7 +33,7 @@ function defaultSecret(secret: Secret): void {
 }
 
 function* validateSecret(secret: Secret, old?: Secret): Errors {
-  if (old !== undefined) yield* immutable('type', secret.type, old.type);
+  if (old !== undefined) yield* unchanged('type', secret.type, old.type);
   yield* validateFrozen(secret, old, ['data']);
   let bytes = 0;
   for (const [key, value] of Object.entries(secret.data ?? {})) {

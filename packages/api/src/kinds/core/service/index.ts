@@ -1,7 +1,7 @@
 import { validateEach } from '../../../field-errors.ts';
 import type { Service, ServiceSpec } from '../../../generated/types.ts';
 import type { KindRules } from '../../../kind-rules.ts';
-import { dns1035LabelErrors, dns1123LabelErrors } from '../../../names.ts';
+import { dns1123LabelErrors } from '../../../names.ts';
 import { cidrWarnings, ipWarnings } from '../../shared/addresses.ts';
 import { balancerAddresses } from '../../shared/load-balancer.ts';
 import { joined, labelsText, NONE, type TablePrinter, withNameAndAge } from '../../shared/table.ts';
@@ -29,8 +29,7 @@ const servicePrinter: TablePrinter<Service> = withNameAndAge(
  */
 export const serviceRules: KindRules<Service> = {
   allowsCreateOnUpdate: true,
-  nameErrors: (name, { strictServiceNames }) =>
-    strictServiceNames === true ? dns1035LabelErrors(name) : dns1123LabelErrors(name),
+  nameErrors: dns1123LabelErrors,
   applyDefaults: defaultService,
   firstStatus: () => ({ loadBalancer: {} }),
   prepareForCreate: prepareService,

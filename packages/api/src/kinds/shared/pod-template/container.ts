@@ -195,7 +195,8 @@ function* validateMounts(container: AnyContainer, context: PodContext, path: str
   const taken = new Set<string>();
   for (const [mount, at] of withPaths(container.volumeMounts, path)) {
     if (!mount.name) yield required(`${at}.name`);
-    if (!context.volumes.has(mount.name)) yield fieldNotFound(`${at}.name`, mount.name ?? '');
+    // An invalid volume counts as missing, and a stored object may have one that a newer rule rejects.
+    if (!context.volumes.has(mount.name)) yield* ratcheted([fieldNotFound(`${at}.name`, mount.name ?? '')]);
     if (!mount.mountPath) yield required(`${at}.mountPath`);
     if (taken.has(mount.mountPath)) yield invalid(`${at}.mountPath`, mount.mountPath, 'must be unique');
     taken.add(mount.mountPath);

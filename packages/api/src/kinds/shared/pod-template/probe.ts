@@ -1,13 +1,21 @@
 /** Validates probes and lifecycle hooks, which need exactly one handler each. */
 import { forbidden, invalid, notSupported, required } from '../../../field-errors.ts';
 import type { HTTPGetAction, Lifecycle, LifecycleHandler, Probe } from '../../../generated/types.ts';
-import { type Errors, nonNegative, oneOf, portNumber, portNumberOrName, positive } from '../checks.ts';
+import {
+  type Errors,
+  nonNegative,
+  oneOf,
+  optionalOneOf,
+  portNumber,
+  portNumberOrName,
+  positive,
+} from '../checks.ts';
 
 const SCHEMES = ['HTTP', 'HTTPS'];
 const HEADER_NAME = /^[-A-Za-z0-9]+$/;
 
 interface Handler extends Pick<LifecycleHandler, 'exec' | 'httpGet' | 'tcpSocket' | 'sleep'> {
-  grpc?: { port?: number | undefined } | undefined;
+  grpc?: Probe['grpc'];
 }
 
 /**
@@ -87,7 +95,10 @@ function* validateHandler(handler: Handler, graceSeconds: number | undefined, pa
   if (first === 'httpGet' && handler.httpGet !== undefined)
     yield* validateHttpGet(handler.httpGet, `${path}.httpGet`);
   if (first === 'tcpSocket') yield* portNumberOrName(`${path}.tcpSocket.port`, handler.tcpSocket?.port);
-  if (first === 'grpc') yield* portNumber(`${path}.grpc.port`, handler.grpc?.port);
+  if (first === 'grpc') {
+    yield* portNumber(`${path}.grpc.port`, handler.grpc?.port);
+    yield* optionalOneOf(`${path}.grpc.mode`, handler.grpc?.mode, ['Plaintext', 'TLS']);
+  }
   if (first === 'sleep') yield* validateSleep(handler.sleep?.seconds ?? 0, graceSeconds, `${path}.sleep`);
   for (const kind of more) yield forbidden(`${path}.${kind}`, 'may not specify more than 1 handler type');
 }
@@ -103,6 +114,12 @@ function* validateHttpGet(action: HTTPGetAction, path: string): Errors {
       "(e.g. 'X-Header-Name', regex used for validation is '[-A-Za-z0-9]+')";
     yield invalid(`${path}.httpHeaders`, name, why);
   }
+
+  const { protocol, scheme, host } = action;
+  yield* optionalOneOf(`${path}.protocol`, protocol, ['HTTP1', 'HTTP2']);
+  if (protocol !== 'HTTP2') return;
+  if (scheme !== 'HTTP') yield invalid(`${path}.protocol`, protocol, 'is only supported with HTTP (H2C)');
+  else if (host) yield invalid(`${path}.host`, host, 'must be empty when `protocol` is "HTTP2"');
 }
 
 function* validateSleep(seconds: number, graceSeconds: number | undefined, path: string): Errors {

@@ -2,9 +2,16 @@
  * Validates the certificates that a projected volume may contain: a signer's trust anchors, and a certificate
  * for the pod itself.
  */
-import { invalid, notSupported, required } from '../../../field-errors.ts';
+import {
+  ifEnabled,
+  invalid,
+  notSupported,
+  ratcheted,
+  required,
+  unlessEnabled,
+} from '../../../field-errors.ts';
 import type { ClusterTrustBundleProjection, PodCertificateProjection } from '../../../generated/types.ts';
-import type { Errors } from '../checks.ts';
+import { type Errors, userId } from '../checks.ts';
 import { validateLabelSelector } from '../labels.ts';
 import { trustBundleNameErrors, validateSignerName } from '../signer-names.ts';
 import { unreservedPath } from './file-paths.ts';
@@ -30,17 +37,28 @@ export function* validateTrustBundleSource(source: ClusterTrustBundleProjection,
   } else yield required(path, 'either name or signerName must be specified');
   if (!file) yield required(`${path}.path`);
   else yield* unreservedPath(file, `${path}.path`);
+  yield* userId(`${path}.user`, source.user);
 }
 
 const KEY_TYPES = ['RSA3072', 'RSA4096', 'ECDSAP256', 'ECDSAP384', 'ECDSAP521', 'ED25519'];
+const ML_DSA_KEY_TYPES = ['MLDSA44', 'MLDSA65', 'MLDSA87'];
 const HOUR_SECONDS = 3600;
 const DAY_SECONDS = 24 * HOUR_SECONDS;
 const EXPIRATION_DAYS_MAX = 91;
 
+function* validateKeyType(type: string, path: string): Errors {
+  if (KEY_TYPES.includes(type)) return;
+  const withoutMlDsa = unlessEnabled('PodCertificateMLDSA', [notSupported(path, type, KEY_TYPES)]);
+  if (ML_DSA_KEY_TYPES.includes(type)) return yield* ratcheted(withoutMlDsa);
+  yield* withoutMlDsa;
+  yield* ifEnabled('PodCertificateMLDSA', [notSupported(path, type, [...KEY_TYPES, ...ML_DSA_KEY_TYPES])]);
+}
+
 export function* validatePodCertificateSource(source: PodCertificateProjection, path: string): Errors {
   const { signerName, keyType, maxExpirationSeconds: seconds } = source;
   yield* validateSignerName(`${path}.signerName`, signerName);
-  if (!KEY_TYPES.includes(keyType)) yield notSupported(`${path}.keyType`, keyType, KEY_TYPES);
+  yield* userId(`${path}.user`, source.user);
+  yield* validateKeyType(keyType, `${path}.keyType`);
   const at = `${path}.maxExpirationSeconds`;
   // Signers in the `kubernetes.io` domain issue certificates that are valid for at most one day.
   const isOwn = /^([^/]+\.)?kubernetes\.io\//.test(signerName);

@@ -7,6 +7,7 @@ import {
   ratcheted,
   required,
   tooLong,
+  unlessEnabled,
 } from '../../../field-errors.ts';
 import type { AppArmorProfile, PodSpec, SeccompProfile, SecurityContext } from '../../../generated/types.ts';
 import { type Errors, optionalOneOf, userId } from '../checks.ts';
@@ -22,17 +23,11 @@ const SYSCTL_CHARACTERS_MAX = 253;
 const POLICIES = [
   ['fsGroupChangePolicy', ['Always', 'OnRootMismatch']],
   ['supplementalGroupsPolicy', ['Merge', 'Strict']],
+  ['seLinuxChangePolicy', ['MountOption', 'Recursive']],
 ] as const;
 
 export function* validatePodSecurityContext(spec: PodSpec, path: string): Errors {
   const context = spec.securityContext;
-  if (spec.shareProcessNamespace === true && spec.hostPID === true) {
-    yield invalid(
-      `${path}.shareProcessNamespace`,
-      true,
-      'ShareProcessNamespace and HostPID cannot both be enabled',
-    );
-  }
   if (context === undefined) return;
   yield* userId(`${path}.fsGroup`, context.fsGroup);
   yield* userId(`${path}.runAsUser`, context.runAsUser);
@@ -58,11 +53,10 @@ export function* validatePodSecurityContext(spec: PodSpec, path: string): Errors
     if (shared !== undefined) yield invalid(at, name, `may not be specified when '${shared}' is true`);
   }
   for (const [field, choices] of POLICIES) yield* optionalOneOf(`${path}.${field}`, context[field], choices);
-  // `MountOption` needs the SELinuxMount feature, which is off by default.
-  if (context.seLinuxChangePolicy !== undefined)
-    yield* ratcheted(
-      optionalOneOf(`${path}.seLinuxChangePolicy`, context.seLinuxChangePolicy, ['Recursive']),
-    );
+  if (context.seLinuxChangePolicy === 'MountOption') {
+    const error = notSupported(`${path}.seLinuxChangePolicy`, 'MountOption', ['Recursive']);
+    yield* ratcheted(unlessEnabled('SELinuxMount', [error]));
+  }
   yield* validateSeccomp(context.seccompProfile, `${path}.seccompProfile`);
   yield* validateWindowsOptions(context.windowsOptions, `${path}.windowsOptions`);
   yield* validateAppArmor(context.appArmorProfile, `${path}.appArmorProfile`);
@@ -100,7 +94,7 @@ export function* validateSecurityContext(
       invalid(path, context, `cannot set \`allowPrivilegeEscalation\` to false and ${what}`);
     if (context.privileged === true) yield wrong('`privileged` to true');
     for (const capability of context.capabilities?.add ?? [])
-      if (capability === 'CAP_SYS_ADMIN') yield wrong('`capabilities.Add` CAP_SYS_ADMIN');
+      if (capability === 'CAP_SYS_ADMIN') yield* ratcheted([wrong('`capabilities.Add` CAP_SYS_ADMIN')]);
   }
   yield* validateWindowsOptions(context.windowsOptions, `${path}.windowsOptions`);
   yield* validateAppArmor(context.appArmorProfile, `${path}.appArmorProfile`);
@@ -113,6 +107,10 @@ function* validateSeccomp(profile: SeccompProfile | undefined, path: string): Er
   const { type, localhostProfile: file } = profile;
   if (!type) yield required(`${path}.type`, 'type is required when seccompProfile is set');
   else if (!PROFILE_TYPES.includes(type)) yield notSupported(`${path}.type`, type, PROFILE_TYPES);
+  if (type === 'OCI' && profile.oci === undefined)
+    yield invalid(`${path}.oci`, '', 'must be specified when `type` is "OCI"');
+  if (type !== 'OCI' && profile.oci !== undefined)
+    yield invalid(`${path}.oci`, '', 'may only be specified when `type` is "OCI"');
   const at = `${path}.localhostProfile`;
   if (type !== 'Localhost') {
     if (file !== undefined) yield invalid(at, profile, 'can only be set when seccomp type is Localhost');

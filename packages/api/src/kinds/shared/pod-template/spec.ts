@@ -7,12 +7,21 @@ import {
   required,
   tooLong,
   unique,
+  unlessEnabled,
   withPaths,
 } from '../../../field-errors.ts';
 import type { PodDNSConfig, PodSpec, PodTemplateSpec, Volume } from '../../../generated/types.ts';
 import { searchDomainErrors } from '../../../names.ts';
 import { ipAddress } from '../addresses.ts';
-import { because, dnsLabel, dnsSubdomain, type Errors, oneOf, qualifiedName } from '../checks.ts';
+import {
+  because,
+  dnsLabel,
+  dnsSubdomain,
+  type Errors,
+  oneOf,
+  optionalOneOf,
+  qualifiedName,
+} from '../checks.ts';
 import { validateAnnotations, validateLabels } from '../labels.ts';
 import { validatePodRequirements, validateRequirements } from '../resources.ts';
 import { validateAffinity, validateSpread, validateTolerations } from './affinity.ts';
@@ -55,12 +64,18 @@ export function* validatePodSpec(spec: PodSpec, path: string, rules: PodSpecRule
   if (spec.resourceClaims !== undefined)
     yield* validatePodResourceClaims(spec.resourceClaims, `${path}.resourceClaims`);
   yield* validateAllContainers(spec, path, rules, volumes);
-  yield* validatePodRequirements(spec, `${path}.resources`);
+  yield* validatePodRequirements(spec, path);
   yield* validateHostNetworkPorts(spec, path, isPod);
   yield* oneOf(`${path}.restartPolicy`, spec.restartPolicy, RESTART_POLICIES);
   yield* oneOf(`${path}.dnsPolicy`, spec.dnsPolicy, DNS_POLICIES);
   if (spec.nodeSelector !== undefined) yield* validateLabels(spec.nodeSelector, `${path}.nodeSelector`);
   yield* validatePodSecurityContext(spec, `${path}.securityContext`);
+  if (spec.shareProcessNamespace === true && spec.hostPID === true)
+    yield invalid(
+      `${path}.shareProcessNamespace`,
+      true,
+      'ShareProcessNamespace and HostPID cannot both be enabled',
+    );
   if (spec.affinity !== undefined) yield* validateAffinity(spec.affinity, `${path}.affinity`);
   yield* validateDns(spec.dnsConfig, spec.dnsPolicy, `${path}.dnsConfig`);
   yield* validateGates(spec, path);
@@ -69,6 +84,7 @@ export function* validatePodSpec(spec: PodSpec, path: string, rules: PodSpecRule
   yield* validateHostProcesses(spec, path);
   yield* validateHostUsers(spec, path);
   yield* validateHostnameOverride(spec, `${path}.hostnameOverride`);
+  if (spec.podNetwork !== undefined) yield* validatePodNetwork(spec, `${path}.podNetwork`);
   yield* validateNames(spec, path);
   if (spec.tolerations !== undefined) yield* validateTolerations(spec.tolerations, `${path}.tolerations`);
   yield* validateHostAliases(spec, `${path}.hostAliases`);
@@ -197,6 +213,13 @@ function* validateHostnameOverride(spec: PodSpec, path: string): Errors {
   if (spec.hostNetwork === true) yield forbidden(path, 'may not be specified when hostNetwork is true');
   if (name.length > HOSTNAME_BYTES_MAX) yield tooLong(path, HOSTNAME_BYTES_MAX);
   yield* dnsSubdomain(path, name);
+}
+
+function* validatePodNetwork({ podNetwork, hostNetwork }: PodSpec, path: string): Errors {
+  const error = forbidden(path, 'the NetworkIsolatedPods feature gate is disabled');
+  yield* ratcheted(unlessEnabled('NetworkIsolatedPods', [error]));
+  if (hostNetwork === true) yield forbidden(path, 'may not be set when hostNetwork is true');
+  yield* optionalOneOf(path, podNetwork, ['Default', 'Isolated']);
 }
 
 function usesFiles({ env }: AnyContainer): boolean {

@@ -7,6 +7,7 @@ import {
   type FieldError,
   forbidden,
   invalid,
+  ratcheted,
   required,
   validateEach,
   withPaths,
@@ -20,7 +21,7 @@ import type {
 } from '../../../generated/types.ts';
 import { dns1123SubdomainErrors } from '../../../names.ts';
 import { compareQuantities, isQuantity } from '../../../quantity.ts';
-import { dnsLabel, type Errors, NONE, oneOf, requiredAs, tokenSeconds } from '../checks.ts';
+import { dnsLabel, type Errors, NONE, oneOf, requiredAs, tokenSeconds, userId } from '../checks.ts';
 import { validateClaimSpec } from '../claim-spec.ts';
 import { validateAnnotations, validateLabels } from '../labels.ts';
 import { COMMON_SOURCES, needs, type SourceRules, validateSourceOf } from '../volume-sources.ts';
@@ -29,6 +30,8 @@ import { descendingPath, unreservedPath } from './file-paths.ts';
 import { validatePodCertificateSource, validateTrustBundleSource } from './projected-certificates.ts';
 
 const MODE_MAX = 0o777;
+/** A directory may also have the sticky bit. */
+const DIRECTORY_MODE_MAX = 0o1777;
 const PULL_POLICIES = ['Always', 'IfNotPresent', 'Never'];
 
 /** The order matters: if a volume has several sources, the first one is used. */
@@ -84,8 +87,9 @@ export function* validateVolumes(
       ...validateSource(volume, at, podName),
       ...validateName(volume.name, valid, `${at}.name`),
     ];
-    if (errors.length === 0) valid.set(volume.name, volume);
-    else yield* errors;
+    yield* errors;
+    // A feature gate may allow what these errors reject.
+    if (errors.every(({ gate, isRatcheted }) => gate && isRatcheted)) valid.set(volume.name, volume);
     const claim = volume.persistentVolumeClaim?.claimName;
     if (claim === undefined || !isCreated(claim)) continue;
     const why = 'must not reference a PVC that gets created for an ephemeral volume';
@@ -111,9 +115,6 @@ function* validateSource(volume: Volume, path: string, podName: string | undefin
   }
   yield* validateSourceOf(SOURCES, volume, first, { path, isPersistent: false, name: volume.name });
   for (const kind of more) yield forbidden(`${path}.${kind}`, 'may not specify more than 1 volume type');
-  // A template may leave the reference for another tool to fill in.
-  if (first === 'image' && podName !== undefined && !volume.image?.reference)
-    yield required(`${path}.image.reference`);
   if (volume.ephemeral === undefined || !podName || !volume.name) return;
   const claim = `${podName}-${volume.name}`;
   for (const why of dns1123SubdomainErrors(claim))
@@ -122,9 +123,10 @@ function* validateSource(volume: Volume, path: string, podName: string | undefin
 
 type Source<Kind extends keyof Volume> = NonNullable<Volume[Kind]>;
 
-function* validateEmptyDir({ sizeLimit }: Source<'emptyDir'>, path: string): Errors {
+function* validateEmptyDir({ sizeLimit, mode }: Source<'emptyDir'>, path: string): Errors {
   if (isQuantity(sizeLimit) && compareQuantities(sizeLimit, 0) < 0)
     yield forbidden(`${path}.sizeLimit`, 'SizeLimit field must be a valid resource quantity');
+  yield* validateMode(mode, `${path}.mode`, DIRECTORY_MODE_MAX);
 }
 
 function* validateGitRepo({ repository, directory = '' }: Source<'gitRepo'>, path: string): Errors {
@@ -132,24 +134,25 @@ function* validateGitRepo({ repository, directory = '' }: Source<'gitRepo'>, pat
   yield* descendingPath(directory, `${path}.directory`);
 }
 
-function* validateSecret({ secretName, defaultMode, items }: Source<'secret'>, path: string): Errors {
-  if (!secretName) yield required(`${path}.secretName`);
-  yield* validateMode(defaultMode, `${path}.defaultMode`);
-  yield* validateEach(items, `${path}.items`, validateItem);
+function* validateSecret(source: Source<'secret'>, path: string): Errors {
+  if (!source.secretName) yield required(`${path}.secretName`);
+  yield* validateFileDefaults(source, path);
+  yield* validateEach(source.items, `${path}.items`, validateItem);
 }
 
-function* validateConfigMap({ name, defaultMode, items }: Source<'configMap'>, path: string): Errors {
-  if (!name) yield required(`${path}.name`);
-  yield* validateMode(defaultMode, `${path}.defaultMode`);
-  yield* validateEach(items, `${path}.items`, validateItem);
+function* validateConfigMap(source: Source<'configMap'>, path: string): Errors {
+  if (!source.name) yield required(`${path}.name`);
+  yield* validateFileDefaults(source, path);
+  yield* validateEach(source.items, `${path}.items`, validateItem);
 }
 
-function* validateDownward({ defaultMode, items }: Source<'downwardAPI'>, path: string): Errors {
-  yield* validateMode(defaultMode, `${path}.defaultMode`);
-  for (const item of items ?? []) yield* validateDownwardFile(item, path);
+function* validateDownward(source: Source<'downwardAPI'>, path: string): Errors {
+  yield* validateFileDefaults(source, path);
+  for (const item of source.items ?? []) yield* validateDownwardFile(item, path);
 }
 
-function* validateImage({ pullPolicy }: Source<'image'>, path: string): Errors {
+function* validateImage({ reference, pullPolicy }: Source<'image'>, path: string): Errors {
+  if (!reference) yield* ratcheted([required(`${path}.reference`)]);
   yield* oneOf(`${path}.pullPolicy`, pullPolicy, PULL_POLICIES);
 }
 
@@ -187,16 +190,28 @@ function* validateEphemeral({ volumeClaimTemplate: template }: Source<'ephemeral
   yield* validateClaimSpec(spec ?? {}, `${at}.spec`);
 }
 
-function* validateMode(mode: number | undefined, path: string): Errors {
-  if (mode !== undefined && (mode < 0 || mode > MODE_MAX))
-    yield invalid(path, mode, 'must be a number between 0 and 0777 (octal), both inclusive');
+function* validateMode(mode: number | undefined, path: string, modeMax = MODE_MAX): Errors {
+  if (mode !== undefined && (mode < 0 || mode > modeMax))
+    yield invalid(
+      path,
+      mode,
+      `must be a number between 0 and 0${modeMax.toString(8)} (octal), both inclusive`,
+    );
 }
 
-function* validateItem({ key, path: file, mode }: KeyToPath, path: string): Errors {
+type FileDefaults = Pick<ProjectedVolumeSource, 'defaultMode' | 'defaultUser'>;
+
+function* validateFileDefaults({ defaultMode, defaultUser }: FileDefaults, path: string): Errors {
+  yield* validateMode(defaultMode, `${path}.defaultMode`);
+  yield* userId(`${path}.defaultUser`, defaultUser);
+}
+
+function* validateItem({ key, path: file, mode, user }: KeyToPath, path: string): Errors {
   if (!key) yield required(`${path}.key`);
   if (file === '') yield required(`${path}.path`);
   else yield* unreservedPath(file, `${path}.path`);
   yield* validateMode(mode, `${path}.mode`);
+  yield* userId(`${path}.user`, user);
 }
 
 function* validateDownwardFile(item: DownwardAPIVolumeFile, path: string): Errors {
@@ -211,13 +226,14 @@ function* validateDownwardFile(item: DownwardAPIVolumeFile, path: string): Error
     yield* validateResourceRef(resourceFieldRef, `${path}.resourceFieldRef`, true);
   else yield required(path, 'one of fieldRef and resourceFieldRef is required');
   yield* validateMode(item.mode, `${path}.mode`);
+  yield* userId(`${path}.user`, item.user);
 }
 
 /**
  * Validates a projected volume. All sources are written to one directory, so their file paths must be unique.
  */
-function* validateProjected({ defaultMode, sources }: ProjectedVolumeSource, path: string): Errors {
-  yield* validateMode(defaultMode, `${path}.defaultMode`);
+function* validateProjected(volume: ProjectedVolumeSource, path: string): Errors {
+  yield* validateFileDefaults(volume, path);
   const taken = new Set<string>();
   const distinct = (file: string | undefined, named = file): Errors => {
     if (!file) return NONE;
@@ -225,7 +241,7 @@ function* validateProjected({ defaultMode, sources }: ProjectedVolumeSource, pat
     taken.add(file);
     return NONE;
   };
-  for (const [projection, at] of withPaths(sources, `${path}.sources`)) {
+  for (const [projection, at] of withPaths(volume.sources, `${path}.sources`)) {
     const { secret, configMap, downwardAPI, serviceAccountToken, clusterTrustBundle, podCertificate } =
       projection;
     for (const kind of ['secret', 'configMap'] as const) {
@@ -262,4 +278,5 @@ function* validateToken(token: ServiceAccountTokenProjection, path: string, volu
   yield* tokenSeconds(`${path}.expirationSeconds`, expirationSeconds);
   if (!file) yield required(`${volume}.path`);
   else yield* unreservedPath(file, `${volume}.path`);
+  yield* userId(`${path}.user`, token.user);
 }
