@@ -28,6 +28,9 @@ const EXTRA_MESSAGES = ['PartialObjectMetadata', 'PartialObjectMetadataList'].ma
   (name) => `k8s.io.apimachinery.pkg.apis.meta.v1.${name}`,
 );
 
+/** Upstream encodes these messages by hand, and its .proto files leave their fields out. */
+const HANDWRITTEN: ProtobufFields = { 'k8s.io.apimachinery.pkg.apis.meta.v1.FieldsV1': { Raw: [1, 'bytes'] } };
+
 export function protobufTable(
   input: ProtobufFields,
   swagger: Swagger,
@@ -50,7 +53,7 @@ export function protobufTable(
   };
 
   for (let message = queue.pop(); message !== undefined; message = queue.pop()) {
-    const fields = input[message];
+    const fields = HANDWRITTEN[message] ?? input[message];
     const name = nameOf(message);
     if (
       fields === undefined &&
