@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { eventually } from '@kubelab/component-base/testing';
 import { LabFolder, openFolder } from '@kubelab/lab';
 import { balancerOf, fromHost } from '@kubelab/lab/plan';
-import { createCertificateRequest } from '@kubelab/pki/certificate-request';
+import { createCertificateRequest } from '@kubelab/pki/new-request';
 import { probeNetns } from '../../packages/lab/src/drivers/netns/probe.ts';
 import { NO_FAKETIME } from '../support/aging-lab.ts';
 import { visitPage } from '../support/control.ts';

@@ -4,7 +4,8 @@ import { test } from 'node:test';
 import { certificateRequestOfPem } from '@kubelab/api/x509';
 import type { Extension, JsonNameParams } from '@peculiar/x509';
 import { x509Library } from '@kubelab/api/x509';
-import { createAuthority, issueCertificate, privatePem } from './authority.ts';
+import { createAuthority, issueCertificate } from './authority.ts';
+import { privatePem } from './keys.ts';
 import { createCertificateRequest, signCertificateRequest } from './requests.ts';
 
 const library = x509Library();

@@ -2,17 +2,15 @@
 import {
   createHash,
   createPrivateKey,
-  generateKeyPair,
   generateKeyPairSync,
   type KeyObject,
   randomBytes,
-  sign,
   X509Certificate,
 } from 'node:crypto';
-import { promisify } from 'node:util';
 import { oncePer } from '@kubelab/component-base';
 import { parseIp } from '@kubelab/component-base/ip';
 import * as der from './der.ts';
+import { generateKeys, pemText, privatePem, signed } from './keys.ts';
 
 /** A certificate and its private key, both PEM (key: PKCS #8). */
 export interface KeyPair {
@@ -54,12 +52,6 @@ const ID = {
   server: der.objectId('1.3.6.1.5.5.7.3.1'),
   client: der.objectId('1.3.6.1.5.5.7.3.2'),
 };
-/** The signature algorithm for each type of CA key. */
-const SIGNATURES = new Map([
-  ['ec', { hash: 'sha256', algorithm: der.sequence(der.objectId('1.2.840.10045.4.3.2')) }],
-  ['rsa', { hash: 'sha256', algorithm: der.sequence(der.objectId('1.2.840.113549.1.1.11'), der.NULL) }],
-  ['ed25519', { hash: null, algorithm: der.sequence(der.objectId('1.3.101.112')) }],
-]);
 /** The tags that RFC 5280 gives to optional fields and to the kinds of names. */
 const TAG = { version: 0xa0, extensions: 0xa3, keyIdentifier: 0x80, dnsName: 0x82, ipAddress: 0x87 };
 const VERSION_3 = der.tagged(TAG.version, der.integer(Buffer.of(2)));
@@ -83,19 +75,8 @@ export async function issueCertificate(
   request: CertificateRequest,
   nowMs: number,
 ): Promise<KeyPair> {
-  const {
-    commonName,
-    organizations = [],
-    dnsNames = [],
-    ipAddresses = [],
-    usages,
-    validDays = 365,
-  } = request;
+  const { commonName, organizations = [], usages, validDays = 365 } = request;
   const issuer = await partyOf(authority);
-  const names = [
-    ...dnsNames.map((name) => der.tagged(TAG.dnsName, Buffer.from(name))),
-    ...ipAddresses.map((address) => der.tagged(TAG.ipAddress, addressBytes(address))),
-  ];
   return certify(newParty(commonName, organizations), issuer, validity(nowMs, validDays), [
     critical(ID.basicConstraints, der.sequence()),
     critical(ID.keyUsage, SIGNS),
@@ -103,7 +84,7 @@ export async function issueCertificate(
     ...(issuer.keyId.length === 0
       ? []
       : [extension(ID.authorityKeyIdentifier, der.sequence(der.tagged(TAG.keyIdentifier, issuer.keyId)))]),
-    ...(names.length === 0 ? [] : [extension(ID.subjectAltName, der.sequence(...names))]),
+    ...alternativeNames(request),
   ]);
 }
 
@@ -114,7 +95,7 @@ export async function issueCertificate(
 export async function createServiceAccountKeys(
   type: 'rsa' | 'ec' = 'rsa',
 ): Promise<{ readonly privateKey: string; readonly publicKey: string }> {
-  const keys = type === 'ec' ? newKeys() : await promisify(generateKeyPair)('rsa', { modulusLength: 2048 });
+  const keys = type === 'ec' ? newKeys() : await generateKeys('RSA2048');
   return {
     privateKey: privatePem(keys.privateKey),
     publicKey: keys.publicKey.export({ type: 'spki', format: 'pem' }).toString(),
@@ -122,32 +103,46 @@ export async function createServiceAccountKeys(
 }
 
 /** Returns a random serial number. It has 63 bits, so that it is positive in DER. */
-export function serialNumber(): Buffer {
+function serialNumber(): Buffer {
   const bytes = randomBytes(8);
   bytes[0] = (bytes[0] ?? 0) & 0x7f || 1;
   return bytes;
 }
 
 function certify(subject: Party, issuer: Party, valid: Buffer, extensions: readonly Buffer[]): KeyPair {
-  const { asymmetricKeyType: type = '' } = issuer.privateKey;
-  const { hash, algorithm } = SIGNATURES.get(type) ?? {};
-  if (algorithm === undefined) throw new Error(`a CA with a key of type ${type} is not supported`);
-  const fields = der.sequence(
-    VERSION_3,
-    der.integer(serialNumber()),
-    algorithm,
-    issuer.name,
-    valid,
-    subject.name,
-    subject.publicKey.export({ type: 'spki', format: 'der' }),
-    der.tagged(TAG.extensions, der.sequence(...extensions)),
-  );
-  const cert = der.sequence(fields, algorithm, der.bitString(sign(hash, fields, issuer.privateKey)));
-  const lines = cert.toString('base64').replaceAll(/.{1,64}/g, '$&\n');
-  return {
-    cert: `-----BEGIN CERTIFICATE-----\n${lines}-----END CERTIFICATE-----\n`,
-    key: privatePem(subject.privateKey),
-  };
+  return { cert: certificatePem(subject, issuer, valid, extensions), key: privatePem(subject.privateKey) };
+}
+
+export function certificatePem(
+  subject: Pick<Party, 'name' | 'publicKey'>,
+  issuer: Pick<Party, 'name' | 'privateKey'>,
+  valid: Buffer,
+  extensions: readonly Buffer[],
+): string {
+  const contentOf = (algorithm: Buffer) =>
+    der.sequence(
+      VERSION_3,
+      der.integer(serialNumber()),
+      algorithm,
+      issuer.name,
+      valid,
+      subject.name,
+      subject.publicKey.export({ type: 'spki', format: 'der' }),
+      der.tagged(TAG.extensions, der.sequence(...extensions)),
+    );
+  return pemText('CERTIFICATE', signed(issuer.privateKey, contentOf));
+}
+
+/** Returns the extension with the subject alternative names, or nothing if there are no names. */
+export function alternativeNames({
+  dnsNames = [],
+  ipAddresses = [],
+}: Pick<CertificateRequest, 'dnsNames' | 'ipAddresses'>): Buffer[] {
+  const names = [
+    ...dnsNames.map((name) => der.tagged(TAG.dnsName, Buffer.from(name))),
+    ...ipAddresses.map((address) => der.tagged(TAG.ipAddress, addressBytes(address))),
+  ];
+  return names.length === 0 ? [] : [extension(ID.subjectAltName, der.sequence(...names))];
 }
 
 function newKeys() {
@@ -159,11 +154,14 @@ function newParty(commonName: string, organizations: readonly string[]): Party {
 }
 
 function nameOf(commonName: string, organizations: readonly string[]): Buffer {
-  const part = (id: Buffer, value: string) => der.setOfOne(der.sequence(id, der.text(value)));
   return der.sequence(
-    part(ID.commonName, commonName),
-    ...organizations.map((name) => part(ID.organization, name)),
+    namePart('commonName', commonName),
+    ...organizations.map((name) => namePart('organization', name)),
   );
+}
+
+export function namePart(type: 'commonName' | 'organization', value: string): Buffer {
+  return der.setOfOne(der.sequence(ID[type], der.text(value)));
 }
 
 /**
@@ -212,8 +210,4 @@ function addressBytes(text: string): Buffer {
   const address = parseIp(text);
   if (address === undefined) throw new Error(`"${text}" is not a valid IP address`);
   return Buffer.from(address.value.toString(16).padStart(address.family === 'IPv4' ? 8 : 32, '0'), 'hex');
-}
-
-export function privatePem(key: KeyObject): string {
-  return key.export({ type: 'pkcs8', format: 'pem' }).toString();
 }

@@ -2,8 +2,10 @@ import assert from 'node:assert/strict';
 import { KeyObject, webcrypto, X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { x509Library } from '@kubelab/api/x509';
-import { issueCertificate, privatePem } from './authority.ts';
-import { createCertificateRequest, signCertificateRequest } from './certificate-request.ts';
+import { issueCertificate } from './authority.ts';
+import { signCertificateRequest } from './certificate-request.ts';
+import { privatePem } from './keys.ts';
+import { createCertificateRequest } from './new-request.ts';
 
 const ALGORITHMS = {
   RSA: {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
 import { createAuthority } from '@kubelab/pki';
-import { createCertificateRequest } from '@kubelab/pki/certificate-request';
+import { createCertificateRequest } from '@kubelab/pki/new-request';
 import { grant } from '../testing/grant.ts';
 import { type Answer, asNode, Harness, pod } from '../testing/harness.ts';
 

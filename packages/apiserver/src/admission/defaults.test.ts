@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, suite, test } from 'node:test';
-import { createCertificateRequest } from '@kubelab/pki/certificate-request';
+import { createCertificateRequest } from '@kubelab/pki/new-request';
 import { fileWith } from '../testing/files.ts';
 import { Harness, pod } from '../testing/harness.ts';
 import { readAdmissionConfiguration } from './read-configuration.ts';

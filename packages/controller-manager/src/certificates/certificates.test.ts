@@ -5,7 +5,7 @@ import { CertificateSigningRequest, getCondition, Node, type SubjectAccessReview
 import type { KubeClient } from '@kubelab/client';
 import { must, silentLogger } from '@kubelab/component-base';
 import { createAuthority } from '@kubelab/pki';
-import { createCertificateRequest } from '@kubelab/pki/certificate-request';
+import { createCertificateRequest } from '@kubelab/pki/new-request';
 import { startHarness } from '../testing/harness.ts';
 import { approvingController } from './approving.ts';
 import { certificateCleaner } from './cleaner.ts';

@@ -25,8 +25,8 @@ export async function requestCertificate(
   wanted: WantedCertificate,
   { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<CertificateFile> {
-  // Import the library lazily, because it is slow to load and only needed about once a year.
-  const { createCertificateRequest } = await import('@kubelab/pki/certificate-request');
+  // Import this lazily, because it is only needed about once a year.
+  const { createCertificateRequest } = await import('@kubelab/pki/new-request');
   const { request, key } = await createCertificateRequest({
     commonName: `system:node:${wanted.nodeName}`,
     organizations: ['system:nodes'],

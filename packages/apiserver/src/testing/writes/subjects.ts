@@ -1,7 +1,7 @@
 /** The kinds that generated writes are sent to, each with a valid object to start from. */
 import { resources } from '@kubelab/api/server';
 import { must } from '@kubelab/component-base';
-import { createCertificateRequest } from '@kubelab/pki/certificate-request';
+import { createCertificateRequest } from '@kubelab/pki/new-request';
 import { SAMPLES } from '../samples.ts';
 import type { Json, Schema } from './edits.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { createAuthority } from '@kubelab/pki';
-import { createCertificateRequest } from '@kubelab/pki/certificate-request';
+import { createCertificateRequest } from '@kubelab/pki/new-request';
 import { fieldErrorMessage } from '../../../field-errors.ts';
 import type { CertificateSigningRequest, CertificateSigningRequestStatus } from '../../../generated/types.ts';
 import { validateCertificateSigningRequest } from './validation.ts';
@@ -56,7 +56,8 @@ suite('CertificateSigningRequest status', async () => {
     );
     assert.equal(
       of('approval', { conditions: is('Approved', 'Denied') }),
-      'status.conditions: Invalid value: "Denied": Approved and Denied conditions are mutually exclusive',
+      'status.conditions: Invalid value: "{conditions[{\\"type\\": \\"Approved\\"}], conditions[{\\"type\\": \\"Denied\\"}]}": ' +
+        'must specify at most one of: `conditions[{"type": "Approved"}]`, `conditions[{"type": "Denied"}]`',
     );
     assert.equal(
       of('approval', { conditions: [{ type: 'Approved', status: 'False' }] }),

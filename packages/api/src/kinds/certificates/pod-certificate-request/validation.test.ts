@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { createPrivateKey, createPublicKey, generateKeyPairSync, sign } from 'node:crypto';
 import { suite, test } from 'node:test';
 import { createAuthority } from '@kubelab/pki';
-import { createCertificateRequest, signCertificateRequest } from '@kubelab/pki/certificate-request';
+import { signCertificateRequest } from '@kubelab/pki/certificate-request';
+import { createCertificateRequest } from '@kubelab/pki/new-request';
 import { fieldErrorMessage } from '../../../field-errors.ts';
 import type { PodCertificateRequest, PodCertificateRequestStatus } from '../../../generated/types.ts';
 import { pemBlocks } from '../../../x509/pem.ts';
@@ -129,7 +130,7 @@ suite('PodCertificateRequest status', async () => {
     assert.equal(of({ conditions: [condition('Denied')] }), '');
     assert.match(
       of({ conditions: [condition('Denied'), condition('Failed')] }),
-      /^status\.conditions\.\[1\]\.type: Invalid value: "Failed": There may be at most one condition with type/,
+      /^status\.conditions\[1\]\.type: Invalid value: "Failed": There may be at most one condition with type/,
     );
     assert.match(
       of({ conditions: [condition('Mine')] }),
