@@ -8,7 +8,7 @@ import { must } from '@kubelab/component-base';
 import { parseDer } from './library.ts';
 import { type AlternativeNames, alternativeNamesOf, type Subject, subjectOf } from './names.ts';
 import { pemBlocks } from './pem.ts';
-import { publicKeyOf } from './public-key.ts';
+import { ML_DSA, publicKeyOf } from './public-key.ts';
 
 export interface CertificateRequest extends Subject, AlternativeNames {
   /** Undefined if the type of the key is unknown. */
@@ -60,7 +60,8 @@ export function certificateRequestOfDer(der: Buffer): ParsedCertificateRequest {
 }
 
 interface Scheme {
-  readonly key: 'rsa' | 'ec' | 'ed25519';
+  /** The type of key, as Node.js names it. */
+  readonly key: string;
   /** Null if the signature scheme has a built-in hash. */
   readonly hash: string | null;
   readonly isPss?: boolean;
@@ -76,6 +77,7 @@ const SCHEMES: Readonly<Record<string, Scheme>> = {
   '1.2.840.10045.4.3.3': { key: 'ec', hash: 'sha384' },
   '1.2.840.10045.4.3.4': { key: 'ec', hash: 'sha512' },
   '1.3.101.112': { key: 'ed25519', hash: null },
+  ...Object.fromEntries(Object.entries(ML_DSA).map(([id, key]) => [id, { key, hash: null }])),
 };
 const RSA_PSS = '1.2.840.113549.1.1.10';
 const PSS_HASHES: Readonly<Record<string, string>> = {
@@ -83,11 +85,11 @@ const PSS_HASHES: Readonly<Record<string, string>> = {
   'SHA-384': 'sha384',
   'SHA-512': 'sha512',
 };
-const FAILURES = {
+const FAILURES: Readonly<Record<string, string>> = {
   rsa: 'crypto/rsa: verification error',
   ec: 'x509: ECDSA verification failure',
   ed25519: 'x509: Ed25519 verification failure',
-} as const;
+};
 
 function schemeOf(request: Pkcs10CertificateRequest): Scheme | undefined {
   const identifier = request['asn'].signatureAlgorithm.algorithm;
@@ -111,5 +113,5 @@ function signatureProblem(
     : {};
   return verify(scheme.hash, signed, { key: publicKey, ...padding }, signature)
     ? undefined
-    : FAILURES[scheme.key];
+    : (FAILURES[scheme.key] ?? 'x509: ML-DSA verification failure');
 }

@@ -1,12 +1,19 @@
 import { createPublicKey, type KeyObject } from 'node:crypto';
 import { parseDer } from './library.ts';
 
+/** Each of these identifies both a type of key and its signature algorithm. */
+export const ML_DSA: Readonly<Record<string, string>> = {
+  '2.16.840.1.101.3.4.3.17': 'ml-dsa-44',
+  '2.16.840.1.101.3.4.3.18': 'ml-dsa-65',
+  '2.16.840.1.101.3.4.3.19': 'ml-dsa-87',
+};
 const KNOWN_KEYS: ReadonlySet<string> = new Set([
   '1.2.840.113549.1.1.1', // RSA
   '1.2.840.10045.2.1', // elliptic curve
   '1.2.840.10040.4.1', // DSA
   '1.3.101.110', // X25519
   '1.3.101.112', // Ed25519
+  ...Object.keys(ML_DSA),
 ]);
 /** Maps OpenSSL's names of elliptic curves to Go's. */
 const CURVES: Readonly<Record<string, string>> = {
@@ -31,6 +38,10 @@ export function publicKeyOf(der: Buffer): KeyObject | undefined {
   return key;
 }
 
+export function isMlDsa(key: KeyObject | undefined): boolean {
+  return key?.asymmetricKeyType?.startsWith('ml-dsa-') === true;
+}
+
 export interface KeyProblem {
   /** The invalid value to show in the error. Undefined if the error is about the whole key. */
   readonly value: string | undefined;
@@ -38,7 +49,11 @@ export interface KeyProblem {
 }
 
 /** Returns the reason why this key is not allowed in a pod certificate, or undefined if it is allowed. */
-export function weaknessOf(key: KeyObject | undefined): KeyProblem | undefined {
+export function weaknessOf(
+  key: KeyObject | undefined,
+  { allowsMlDsa }: { readonly allowsMlDsa: boolean },
+): KeyProblem | undefined {
+  if (allowsMlDsa && isMlDsa(key)) return undefined;
   switch (key?.asymmetricKeyType) {
     case 'ed25519':
       return undefined;
@@ -55,7 +70,7 @@ export function weaknessOf(key: KeyObject | undefined): KeyProblem | undefined {
     default:
       return {
         value: undefined,
-        why: 'unknown public key type; supported types are Ed25519, ECDSA, and RSA',
+        why: `unknown public key type; supported types are Ed25519, ECDSA, ${allowsMlDsa ? 'RSA, and ML-DSA' : 'and RSA'}`,
       };
   }
 }

@@ -155,7 +155,8 @@ test("a certificate's subject alternative names are returned unmodified", () => 
 });
 
 test('weak keys are rejected for pod certificates', () => {
-  const problemOf = (key: KeyObject) => weaknessOf(publicKeyOf(key.export({ type: 'spki', format: 'der' })));
+  const problemOf = (key: KeyObject) =>
+    weaknessOf(publicKeyOf(key.export({ type: 'spki', format: 'der' })), { allowsMlDsa: true });
   assert.equal(problemOf(generateKeyPairSync('ed25519').publicKey), undefined);
   assert.equal(problemOf(generateKeyPairSync('ec', { namedCurve: 'P-521' }).publicKey), undefined);
   const weak = problemOf(generateKeyPairSync('ec', { namedCurve: 'P-224' }).publicKey);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { Harness } from '../testing/harness.ts';
+import { podRequestSpec } from '../testing/pod-request.ts';
 
 const NS = '/api/v1/namespaces/ns';
 const kubelet = (node: string) => ({ name: `system:node:${node}`, groups: ['system:nodes'] });
@@ -79,6 +80,10 @@ test("KUBELET-2 a kubelet accesses only its own node's CSINode, ResourceSlices a
     metadata: { name: 'gpus' },
     spec: { driver: 'gpu.example.com', nodeName: 'a', pool },
   });
+  await api.make('/apis/certificates.k8s.io/v1/namespaces/ns/podcertificaterequests', {
+    metadata: { name: 'of-a' },
+    spec: await podRequestSpec({ nodeName: 'a' }),
+  });
   await api.server.objects.upToDate();
   const cases = [
     [{ ...csiNodes, verb: 'update', name: 'a' }, [true, false]],
@@ -89,6 +94,7 @@ test("KUBELET-2 a kubelet accesses only its own node's CSINode, ResourceSlices a
     [{ ...slices, verb: 'deletecollection' }, [false, false]],
     [{ ...slices, verb: 'update', name: 'gpus', subresource: 'status' }, [false, false]],
     [{ ...requests, verb: 'watch', ...on('a') }, [true, false]],
+    [{ ...requests, verb: 'get', name: 'of-a' }, [true, false]],
     [{ ...requests, verb: 'list' }, [false, false]],
     [{ ...requests, verb: 'delete', name: 'x' }, [false, false]],
     [{ ...requests, verb: 'update', name: 'x', subresource: 'status' }, [false, false]],

@@ -4,6 +4,7 @@ import {
   parseFieldSelector,
   PersistentVolume,
   Pod,
+  PodCertificateRequest,
   qualifiedResource,
   ResourceSlice,
   secretsOf,
@@ -58,7 +59,7 @@ export class NodeAuthorizer implements Authorizer {
       case 'resourceslices.resource.k8s.io':
         return this.#resourceSlices(request, node);
       case 'podcertificaterequests.certificates.k8s.io':
-        return ownCertificateRequests(request, node);
+        return this.#certificateRequests(request, node);
       case 'pods':
         return this.#pods(request, node);
       default:
@@ -163,20 +164,25 @@ export class NodeAuthorizer implements Authorizer {
     }
     return byRules(request);
   }
-}
 
-/**
- * A kubelet may only list or watch PodCertificateRequests with a field selector for its node. NodeRestriction
- * checks the body of a create request.
- */
-function ownCertificateRequests({ verb, subresource, selector }: AccessRequest, node: string): Decision {
-  if (subresource !== '') return refused('cannot access subresources of this type');
-  if (verb === 'create' || verb === 'get') return allowed;
-  if (verb !== 'list' && verb !== 'watch')
-    return refused('can only create, get, list, watch an object of this type');
-  return selectsNode(selector, node)
-    ? allowed
-    : refused('can only list/watch podcertificaterequests with spec.nodeName field selector');
+  /**
+   * A kubelet may only read the PodCertificateRequests of its node. NodeRestriction checks the body of a
+   * create request.
+   */
+  #certificateRequests(request: AccessRequest, node: string): Decision {
+    const { verb, name, namespace, subresource, selector } = request;
+    if (subresource !== '')
+      return refused('nodes may not access the status subresource of PodCertificateRequests');
+    if (verb === 'create') return allowed;
+    if (verb === 'get') {
+      const found = this.#lookup.get(PodCertificateRequest, `${namespace}/${name}`);
+      return allowedIfRelated(found?.spec.nodeName === node, node);
+    }
+    if (verb !== 'list' && verb !== 'watch') return refused(`nodes may not ${verb} podcertificaterequests`);
+    return selectsNode(selector, node)
+      ? allowed
+      : refused('can only list/watch podcertificaterequests with nodeName field selector');
+  }
 }
 
 const allowed: Decision = { allowed: true, reason: '' };

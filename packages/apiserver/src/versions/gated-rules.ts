@@ -23,8 +23,10 @@ export class GatedRules {
   }
 
   served(enabled: readonly ServedResource[]): readonly ServedResource[] {
-    if (this.features.enabled('MutatingAdmissionPolicy')) return enabled;
-    return enabled.filter(({ resource }) => !POLICIES.test(resource));
+    return enabled.filter(({ resource }) => {
+      if (resource === 'clustertrustbundles') return this.features.enabled('ClusterTrustBundle');
+      return !POLICIES.test(resource) || this.features.enabled('MutatingAdmissionPolicy');
+    });
   }
 
   /** Removes the fields whose feature gate is disabled, unless the stored object already uses them. */

@@ -17,6 +17,7 @@ export const clusterTrustBundleRules: KindRules<ClusterTrustBundle> = {
   // on the signer.
   nameErrors: pathSegmentErrors,
   allowsUnconditionalUpdate: false,
+  desiredState: ({ spec }) => spec,
   validate: validateClusterTrustBundle,
   fields: signerFields,
   printer: {

@@ -14,5 +14,6 @@ export const signerFields: FieldRules<
 
 export const podCertificateRequestFields: FieldRules<PodCertificateRequest> = {
   'spec.nodeName': ({ spec }) => spec.nodeName,
+  'spec.podName': ({ spec }) => spec.podName,
   ...signerFields,
 };

@@ -3,15 +3,25 @@
  * (`pkg/apis/certificates/validation`).
  */
 import { attempt, errorMessage } from '@kubelab/component-base';
-import { duplicate, forbidden, invalid, required, unique, withPaths } from '../../../field-errors.ts';
+import {
+  duplicate,
+  forbidden,
+  ifEnabled,
+  invalid,
+  required,
+  unique,
+  unlessEnabled,
+  withPaths,
+} from '../../../field-errors.ts';
 import type {
   CertificateSigningRequest,
   CertificateSigningRequestCondition,
 } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
-import { certificateRequestOfPem } from '../../../x509/certificate-request.ts';
+import { type CertificateRequest, certificateRequestOfPem } from '../../../x509/certificate-request.ts';
 import { certificateOfDer } from '../../../x509/certificate.ts';
 import { pemBlocks } from '../../../x509/pem.ts';
+import { isMlDsa } from '../../../x509/public-key.ts';
 import { type Errors, oneOf, optionalOneOf } from '../../shared/checks.ts';
 import { validateSignerName } from '../../shared/signer-names.ts';
 
@@ -46,6 +56,15 @@ const USAGES = [
   'signing',
   'timestamping',
 ];
+/** An ML-DSA key can only sign. */
+const ML_DSA_FORBIDDEN = [
+  'data encipherment',
+  'decipher only',
+  'encipher only',
+  'key agreement',
+  'key encipherment',
+];
+const ML_DSA_ONE_OF = ['cert sign', 'content commitment', 'crl sign', 'digital signature'];
 
 export function* validateCertificateSigningRequest(
   csr: CertificateSigningRequest,
@@ -61,13 +80,18 @@ export function* validateCertificateSigningRequest(
 }
 
 function* validateSpec(spec: CertificateSigningRequest['spec']): Errors {
-  const problem = requestProblem(spec.request ?? '');
+  const { request, problem } = readRequest(spec.request ?? '');
   if (problem !== undefined) yield invalid('spec.request', spec.request, problem);
   const usages = spec.usages ?? [];
   if (usages.length === 0) yield required('spec.usages');
   for (const [usage, at] of withPaths(usages, 'spec.usages')) yield* optionalOneOf(at, usage, USAGES);
   const seen = new Set<string>();
   for (const [usage, at] of withPaths(usages, 'spec.usages')) yield* unique(at, usage, seen);
+  if (problem === undefined && isMlDsa(request?.publicKey)) {
+    const unsupported = invalid('spec.request', spec.request, 'ML-DSA keys cannot be used for requests');
+    yield* unlessEnabled('CertificateSigningRequestMLDSA', [unsupported]);
+    yield* ifEnabled('CertificateSigningRequestMLDSA', validateMlDsaUsages(usages));
+  }
   if (spec.signerName === LEGACY_SIGNER) {
     const why = 'the legacy signerName is not allowed via this API version';
     yield invalid('spec.signerName', spec.signerName, why);
@@ -78,13 +102,26 @@ function* validateSpec(spec: CertificateSigningRequest['spec']): Errors {
   }
 }
 
-function requestProblem(base64: string): string | undefined {
+function readRequest(base64: string): { request?: CertificateRequest; problem: string | undefined } {
   try {
     const request = certificateRequestOfPem(Buffer.from(base64, 'base64').toString('latin1'));
-    return request.signatureProblem();
+    return { request, problem: request.signatureProblem() };
   } catch (error) {
-    return errorMessage(error);
+    return { problem: errorMessage(error) };
   }
+}
+
+function* validateMlDsaUsages(usages: readonly string[]): Errors {
+  const when = 'When using ML-DSA keys';
+  for (const [usage, at] of withPaths(usages, 'spec.usages'))
+    if (ML_DSA_FORBIDDEN.includes(usage))
+      yield invalid(at, usage, `${when}, the usages [${ML_DSA_FORBIDDEN.join(' ')}] are not allowed`);
+  if (!usages.some((usage) => ML_DSA_ONE_OF.includes(usage)))
+    yield invalid(
+      'spec.usages',
+      usages,
+      `${when}, at least one of [${ML_DSA_ONE_OF.join(' ')}] usages are required`,
+    );
 }
 
 type Conditions = readonly CertificateSigningRequestCondition[];
@@ -99,17 +136,18 @@ function* validateConditions(csr: CertificateSigningRequest, old: CertificateSig
   const conditions = csr.status?.conditions ?? [];
   const before = old.status?.conditions ?? [];
   const typesBefore = new Set(before.map(({ type }) => type));
-  const wasDecidedTwice = DECISIONS.every((type) => typesBefore.has(type));
   const hadDuplicates = typesBefore.size < before.length;
   const seen = new Set<string>();
   for (const [{ type, status }, at] of withPaths(conditions, field)) {
     if (!type && !typesBefore.has('')) yield required(`${at}.type`);
     yield* oneOf(`${at}.status`, status, ONLY_TRUE.includes(type) ? ['True'] : STATUSES);
-    const isReversed = DECISIONS.includes(type) && DECISIONS.some((one) => one !== type && seen.has(one));
-    if (isReversed && !wasDecidedTwice)
-      yield invalid(field, type, 'Approved and Denied conditions are mutually exclusive');
     if (seen.has(type) && !hadDuplicates) yield duplicate(`${at}.type`, type);
     seen.add(type);
+  }
+  if (DECISIONS.every((type) => seen.has(type)) && !DECISIONS.every((type) => typesBefore.has(type))) {
+    const both = DECISIONS.map((type) => `conditions[{"type": "${type}"}]`);
+    const names = both.map((name) => `\`${name}\``).join(', ');
+    yield invalid(field, `{${both.join(', ')}}`, `must specify at most one of: ${names}`);
   }
   for (const type of ONLY_TRUE)
     if (ofType(conditions, type).length < ofType(before, type).length)

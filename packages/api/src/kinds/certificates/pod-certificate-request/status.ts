@@ -3,8 +3,8 @@ import type { KeyObject, X509Certificate } from 'node:crypto';
 import { attempt } from '@kubelab/component-base';
 import { type FieldError, invalid, notSupported, OMITTED, tooLong } from '../../../field-errors.ts';
 import type {
+  CertificatesV1beta1PodCertificateRequestSpec as PodCertificateRequestSpec,
   PodCertificateRequest,
-  PodCertificateRequestSpec,
   PodCertificateRequestStatus,
 } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
@@ -59,8 +59,7 @@ function outcomeOf(status: PodCertificateRequestStatus | undefined): string | un
 function* validateConditions({ conditions = [] }: PodCertificateRequestStatus): Errors {
   let outcomeCount = 0;
   for (const [index, { type, status }] of conditions.entries()) {
-    // The dot before the index is intentional: it matches upstream's field path.
-    const at = `status.conditions.[${index}]`;
+    const at = `status.conditions[${index}]`;
     if (!OUTCOMES.includes(type)) {
       yield notSupported(`${at}.type`, type, OUTCOMES);
       continue;

@@ -2,7 +2,10 @@
 import { constants, type KeyObject, verify } from 'node:crypto';
 import { attempt } from '@kubelab/component-base';
 import { invalid, OMITTED, required, tooLong } from '../../../field-errors.ts';
-import type { PodCertificateRequest, PodCertificateRequestSpec } from '../../../generated/types.ts';
+import type {
+  CertificatesV1beta1PodCertificateRequestSpec as PodCertificateRequestSpec,
+  PodCertificateRequest,
+} from '../../../generated/types.ts';
 import type { ValidationOptions } from '../../../kind-rules.ts';
 import { certificateRequestOfDer } from '../../../x509/certificate-request.ts';
 import { publicKeyOf, weaknessOf } from '../../../x509/public-key.ts';
@@ -67,8 +70,8 @@ function* validateUserAnnotations(annotations: Record<string, string> | undefine
 }
 
 /**
- * Validates the public key, which normally arrives in a self-signed PKCS #10 request. Older kubelets send the
- * bare key instead, with a signature of the pod's UID.
+ * Validates the public key, which normally arrives in a self-signed PKCS #10 request. v1beta1 also accepts the
+ * bare key, with a signature of the pod's UID.
  */
 function* validateKey(spec: PodCertificateRequestSpec): Errors {
   const request = bytesOf(spec.stubPKCS10Request);
@@ -94,7 +97,7 @@ function* validateStub(der: Buffer): Errors {
     yield invalid(REQUEST, OMITTED, 'must be a valid PKCS#10 CSR');
     return;
   }
-  const weakness = weaknessOf(request.publicKey);
+  const weakness = weaknessOf(request.publicKey, { allowsMlDsa: true });
   if (weakness !== undefined) yield invalid(REQUEST, weakness.value ?? OMITTED, weakness.why);
   else if (request.signatureProblem() !== undefined) yield invalid(REQUEST, OMITTED, 'invalid signature');
 }
@@ -113,7 +116,7 @@ function* validateProof(publicKey: Buffer, proof: Buffer, podUID: string): Error
     yield invalid(PUBLIC_KEY, publicKey.toString('base64'), 'must be a valid PKIX-serialized public key');
     return;
   }
-  const weakness = weaknessOf(found.key);
+  const weakness = weaknessOf(found.key, { allowsMlDsa: false });
   if (weakness !== undefined)
     yield invalid(PUBLIC_KEY, weakness.value ?? publicKey.toString('base64'), weakness.why);
   else if (!isSigned(podUID, found.key, proof))
