@@ -15,7 +15,9 @@ import { tokenCleaner } from './bootstrap-tokens/cleaner.ts';
 import { bootstrapSigner } from './bootstrap-tokens/signer.ts';
 import { approvingController } from './certificates/approving.ts';
 import { certificateCleaner } from './certificates/cleaner.ts';
+import { podRequestCleaner } from './certificates/pod-request-cleaner.ts';
 import { signingController } from './certificates/signing.ts';
+import { trustBundlePublisher } from './certificates/trust-bundle-publisher.ts';
 import { clusterDnsController } from './cluster-dns/controller.ts';
 import { clusterRoleAggregationController } from './cluster-role-aggregation/controller.ts';
 import { cronJobController } from './cron-job/controller.ts';
@@ -219,6 +221,19 @@ export const controllers: readonly Registration[] = [
     component: 'certificate-controller',
     account: 'certificate-controller',
     make: certificateCleaner,
+  },
+  {
+    name: 'podcertificaterequest-cleaner-controller',
+    account: 'podcertificaterequestcleaner',
+    make: podRequestCleaner,
+  },
+  {
+    name: 'kube-apiserver-serving-clustertrustbundle-publisher-controller',
+    account: 'kube-apiserver-serving-clustertrustbundle-publisher',
+    make: (deps, { flags, rootCa }) =>
+      rootCa !== undefined && new FeatureGates(flags['feature-gates']).enabled('ClusterTrustBundle')
+        ? trustBundlePublisher(deps, { rootCa })
+        : undefined,
   },
   {
     name: 'bootstrap-signer-controller',

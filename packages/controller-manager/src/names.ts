@@ -24,10 +24,8 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
 /** Upstream controllers that kubelab does not implement. */
 const LEFT_OUT: readonly string[] = [
   'cloud-node-lifecycle-controller',
-  'kube-apiserver-serving-clustertrustbundle-publisher-controller',
   'legacy-serviceaccount-token-cleaner-controller',
   'node-route-controller',
-  'podcertificaterequest-cleaner-controller',
   'route',
   'selinux-warning-controller',
   'storage-version-gc',

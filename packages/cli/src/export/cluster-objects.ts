@@ -90,6 +90,8 @@ export function isUsersObject(object: Manifest): boolean {
   // Check the label's value too, because user-created EndpointSlices also have a managed-by label.
   if (MANAGED_LABELS.some((key) => labels[key] !== undefined && !isForeignSlice(labels[key]))) return false;
   switch (kind) {
+    case 'ClusterTrustBundle':
+      return !name.startsWith('kubernetes.io:kube-apiserver-serving:');
     case 'ConfigMap':
       return name !== 'kube-root-ca.crt' && !(name === 'coredns' && isUnedited(object.data));
     case 'Secret':
