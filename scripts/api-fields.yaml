@@ -513,6 +513,15 @@ kubelet:
   TCPSocketAction: host port
   VolumeMountStatus: mountPath name readOnly recursiveReadOnly
 
+kubelet/optional/certificates:
+  ClusterTrustBundleProjection: labelSelector name optional signerName
+  ClusterTrustBundleSpec: signerName trustBundle
+  PodCertificateProjection: keyType maxExpirationSeconds signerName userAnnotations
+  PodCertificateRequest: status
+  PodCertificateRequestSpec: maxExpirationSeconds nodeName nodeUID podName podUID serviceAccountName serviceAccountUID signerName
+    stubPKCS10Request unverifiedUserAnnotations
+  PodCertificateRequestStatus: beginRefreshAt certificateChain conditions notAfter
+
 kubelet/optional/csi:
   CSIDriverSpec: attachRequired fsGroupPolicy podInfoOnMount requiresRepublish serviceAccountTokenInSecrets tokenRequests
     volumeLifecycleModes
@@ -529,30 +538,32 @@ kubelet/optional/devices:
 
 kubelet/volumes:
   ConfigMap: binaryData data
+  ClusterTrustBundleProjection: path user
   ConfigMapProjection: items name optional
-  ConfigMapVolumeSource: defaultMode items name optional
+  ConfigMapVolumeSource: defaultMode defaultUser items name optional
   DownwardAPIProjection: items
-  DownwardAPIVolumeFile: fieldRef mode path resourceFieldRef
-  DownwardAPIVolumeSource: defaultMode items
-  EmptyDirVolumeSource: medium sizeLimit
+  DownwardAPIVolumeFile: fieldRef mode path resourceFieldRef user
+  DownwardAPIVolumeSource: defaultMode defaultUser items
+  EmptyDirVolumeSource: medium mode sizeLimit
   HostPathVolumeSource: path type
   ImageVolumeSource: pullPolicy reference
-  KeyToPath: key mode path
+  KeyToPath: key mode path user
   LocalVolumeSource: fsType path
   NFSVolumeSource: path readOnly server
   PersistentVolumeClaimCondition: type
   PersistentVolumeClaimStatus: allocatedResourceStatuses conditions
   PersistentVolumeClaimVolumeSource: claimName readOnly
   PersistentVolumeSpec: csi hostPath local mountOptions nfs volumeMode
-  ProjectedVolumeSource: defaultMode sources
+  PodCertificateProjection: certificateChainPath credentialBundlePath keyPath user
+  ProjectedVolumeSource: defaultMode defaultUser sources
   Secret: data
   SecretProjection: items name optional
-  SecretVolumeSource: defaultMode items optional secretName
-  ServiceAccountTokenProjection: audience expirationSeconds path
+  SecretVolumeSource: defaultMode defaultUser items optional secretName
+  ServiceAccountTokenProjection: audience expirationSeconds path user
   Volume: configMap csi downwardAPI emptyDir ephemeral hostPath image name nfs persistentVolumeClaim projected secret
   VolumeDevice: devicePath name
   VolumeMount: mountPath mountPropagation name readOnly recursiveReadOnly subPath subPathExpr
-  VolumeProjection: configMap downwardAPI secret serviceAccountToken
+  VolumeProjection: clusterTrustBundle configMap downwardAPI podCertificate secret serviceAccountToken
 
 scheduler:
   Affinity: nodeAffinity podAffinity podAntiAffinity
@@ -648,7 +659,6 @@ stored-for-others:
   CSINodeDriver: nodeID topologyKeys
   CSIPersistentVolumeSource: controllerExpandSecretRef controllerPublishSecretRef
   CertificateSigningRequestSpec: uid
-  ClusterTrustBundleSpec: signerName trustBundle
   ComponentStatus: conditions
   DiscoveryV1EndpointPort: appProtocol
   Endpoint: targetRef zone
@@ -665,9 +675,7 @@ stored-for-others:
   OpaqueDeviceConfiguration: driver parameters
   PersistentVolumeClaimCondition: lastProbeTime lastTransitionTime message reason status
   PersistentVolumeClaimSpec: dataSource dataSourceRef
-  PodCertificateRequest: status
-  PodCertificateRequestSpec: maxExpirationSeconds nodeName nodeUID pkixPublicKey podName podUID proofOfPossession
-    serviceAccountName serviceAccountUID signerName stubPKCS10Request unverifiedUserAnnotations
+  PodCertificateRequestStatus: notBefore
   PodGroupSchedulingPolicy: basic
   PodGroupSpec: workloadRef
   PodTemplate: template

@@ -108,11 +108,6 @@ export const GAPS: readonly Gap[] = [
     instead: "the volume is a directory on the node's disk",
   },
   {
-    types: ['VolumeProjection'],
-    fields: ['clusterTrustBundle', 'podCertificate'],
-    instead: 'the files are not created',
-  },
-  {
     types: ['Volume', 'PersistentVolumeSpec'],
     fields: ['fc', 'flexVolume', 'iscsi'],
     instead: 'the volume cannot be mounted, so use a CSI driver',

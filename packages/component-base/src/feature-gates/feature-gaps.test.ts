@@ -23,6 +23,7 @@ const IMPLEMENTED = words(`
   PodDeletionCost PodLevelResources
   PodObservedGenerationTracking PodReadyToStartContainersCondition PodTopologyLabelsAdmission
   PortForwardWebsockets
+  AtomicWriteVolumeUserFields ClusterTrustBundle ClusterTrustBundleProjection EmptyDirVolumeMode PodCertificateRequest
   ProcMountType
   RelaxedServiceNameValidation ReloadKubeletClientCAFile ReloadKubeletServerCertificateFile
   RemoteRequestHeaderUID ResourceHealthStatus ResourceHealthStatusMessage RestartAllContainersOnContainerExits

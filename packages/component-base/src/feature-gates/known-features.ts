@@ -21,7 +21,9 @@ export type Feature = keyof typeof UPSTREAM_GATES;
  */
 const EFFECTS: Readonly<Partial<Record<Feature, string>>> = {
   AllowInsecureKubeletCertificateSigningRequests: 'kubelet certificate requests for other names',
-  ClusterTrustBundle: 'ClusterTrustBundleAttest admission',
+  AtomicWriteVolumeUserFields: '`user` and `defaultUser` in volumes',
+  CertificateSigningRequestMLDSA: 'ML-DSA keys in CertificateSigningRequests',
+  ClusterTrustBundle: "ClusterTrustBundles, and the publisher of the API server's bundle",
   ClusterTrustBundleProjection: '`clusterTrustBundle` in projected volumes',
   ComponentFlagz: '`/flagz` on API servers',
   ComponentStatusz: '`/statusz` on API servers',
@@ -40,6 +42,7 @@ const EFFECTS: Readonly<Partial<Record<Feature, string>>> = {
   DRAPartitionableDevices: 'shared counters and per-device node selection in ResourceSlices',
   DRAResourceClaimDeviceStatus: '`devices` in ResourceClaim status',
   DRAResourceClaimGranularStatusAuthorization: 'separate permissions for parts of ResourceClaim status',
+  EmptyDirVolumeMode: '`mode` in emptyDir volumes',
   EnvFiles: '`fileKeyRef` in environment variables',
   GenericWorkload: 'gang scheduling and a protection finalizer for PodGroups',
   HostnameOverride: '`hostnameOverride` in pods',
@@ -52,7 +55,6 @@ const EFFECTS: Readonly<Partial<Record<Feature, string>>> = {
   MutatingAdmissionPolicy: 'the admission plugin and its resources',
   NetworkIsolatedPods: 'accepting `podNetwork: Isolated`, which is not implemented',
   PodCertificateMLDSA: 'ML-DSA keys for pod certificates',
-  PodCertificateRequest: '`podCertificate` in projected volumes',
   PodLevelResources: 'pod-level `resources`',
   PodLevelResourcesFixInitContainerLimits: "rejecting an init container's limit that exceeds the pod's",
   PodTopologyLabelsAdmission: 'PodTopologyLabels admission',

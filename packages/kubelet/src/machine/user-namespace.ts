@@ -49,6 +49,7 @@ export async function unmappedIdProblem(
   const fields = [
     ['runAsUser', 'uid', contexts.map((context) => context?.runAsUser)],
     ['runAsGroup', 'gid', contexts.map((context) => context?.runAsGroup)],
+    ["a volume's user", 'uid', volumeUsers(spec)],
     ['fsGroup', 'gid', [fsGroup]],
     ['supplementalGroups', 'gid', supplementalGroups],
   ] as const;
@@ -63,4 +64,13 @@ export async function unmappedIdProblem(
       return `${field} ${id} is out of range: this node's rootless engine has ids up to ${last} (see /etc/sub${kind} on the host)`;
   }
   return undefined;
+}
+
+function volumeUsers({ volumes = [] }: PodObject['spec']): (number | undefined)[] {
+  type Source = { defaultUser?: number; user?: number; items?: readonly Source[] } | undefined;
+  const sources = volumes.flatMap(({ configMap, secret, downwardAPI, projected }) => [
+    configMap ?? secret ?? downwardAPI ?? projected,
+    ...(projected?.sources ?? []).flatMap(Object.values),
+  ]) as Source[];
+  return sources.flatMap((one) => [one, ...(one?.items ?? [])]).map((one) => one?.user ?? one?.defaultUser);
 }

@@ -7,6 +7,7 @@ import type { NodeReporter } from '../node/node-reporter.ts';
 import type { TokenManager } from '../objects/token-manager.ts';
 import type { DriversOfType } from '../plugins/plugin-set.ts';
 import type { DriverVolumes } from '../volumes/driver-volumes.ts';
+import type { CertificateSources } from '../volumes/payloads.ts';
 
 /** The argument passed to `createPart`, which each optional part exports from its `part.ts`. */
 export interface PartContext extends KubeletContext {
@@ -29,6 +30,7 @@ export interface OptionalPart {
   /** A plugin type, and the drivers of that type that register with this optional part of the kubelet. */
   readonly drivers?: DriversOfType;
   readonly volumes?: DriverVolumes;
+  readonly certificates?: CertificateSources;
   /**
    * The node's CPUs that can be assigned exclusively to a container. `cpusOf` returns the CPUs that a
    * container was assigned.

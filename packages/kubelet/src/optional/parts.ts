@@ -20,6 +20,7 @@ const PARTS: readonly ((needs: Needs) => false | Promise<PartModule>)[] = [
   (needs) => needs.memory && import('./memory-manager/part.ts'),
   (needs) => needs.imageMounts && import('./image-mounts/part.ts'),
   (needs) => needs.cniPlugin && import('./cni-plugin/part.ts'),
+  () => import('./certificates/part.ts'),
 ];
 
 /**

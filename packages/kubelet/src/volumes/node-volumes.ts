@@ -12,6 +12,7 @@ import type { HostData } from './host-data.ts';
 import { hostPathGuard } from './host-path.ts';
 import { KIND_VOLUMES_DIR, LabVolumes } from './lab-volumes.ts';
 import { cniPathWarner, userPathWarner } from './path-warnings.ts';
+import type { CertificateSources } from './payloads.ts';
 import { VolumeManager } from './volume-manager.ts';
 
 interface VolumeDeps extends KubeletContext {
@@ -19,8 +20,8 @@ interface VolumeDeps extends KubeletContext {
   readonly tokens: TokenManager;
   readonly images: ImageManager;
   readonly hostData: HostData | undefined;
-  /** The kubelet's optional parts, one of which may provide CSI volumes. */
-  readonly parts: readonly { readonly volumes?: DriverVolumes }[];
+  /** The kubelet's optional parts, which may provide CSI volumes and certificates. */
+  readonly parts: readonly { readonly volumes?: DriverVolumes; readonly certificates?: CertificateSources }[];
 }
 
 /** Creates a volume manager with all the volume sources that this node supports. */
@@ -61,7 +62,12 @@ export function nodeVolumes(deps: VolumeDeps): VolumeManager {
     warnIfIgnored: runtime.scheme === 'docker' ? cniPathWarner(deps.event) : undefined,
     warnIfEmpty: userPathWarner(deps.event),
     provideLogs: (pod) => deps.logFiles.provideFor(pod),
-    sources: { objects, tokens, fields },
+    sources: {
+      objects,
+      tokens,
+      fields,
+      certificates: () => parts.find((part) => part.certificates)?.certificates,
+    },
     labVolumes: new LabVolumes({
       nodeDir: join(rootDir, 'volumes'),
       hostDir: hasOwnMounts ? KIND_VOLUMES_DIR : undefined,

@@ -8,16 +8,20 @@ const READ_WRITE = 0o660;
 const EXECUTE = 0o110;
 const SET_GROUP_ID = 0o2000;
 
+/** False if the kubelet is not root, as may be the case on a hollow node. */
+export function canChangeOwners(): boolean {
+  return process.getuid?.() === 0;
+}
+
 /**
  * Returns the user and group that own the pod's volume files. The user is `runAsUser` if all containers agree
- * on it, and the group is `fsGroup`. Both are undefined if the kubelet is not root, as may be the case on a
- * hollow node.
+ * on it, and the group is `fsGroup`. Both are undefined if the kubelet cannot change owners.
  */
 export function ownersOf(pod: PodObject): {
   readonly userId?: number | undefined;
   readonly groupId?: number | undefined;
 } {
-  if (process.getuid?.() !== 0) return {};
+  if (!canChangeOwners()) return {};
   const { runAsUser, fsGroup } = pod.spec.securityContext ?? {};
   const [first, ...others] = podContainers(pod).map(
     ({ spec }) => spec.securityContext?.runAsUser ?? runAsUser,

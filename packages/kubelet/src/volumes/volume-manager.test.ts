@@ -114,6 +114,51 @@ function assertPrivate(folder: string): void {
   assert.deepEqual([read(folder), access(join(folder, 'a'))[0]], ['data', 0o600]);
 }
 
+test("an emptyDir gets its mode, and an fsGroup adds the group's access", asRoot, async (t) => {
+  const modesWith = async (securityContext: Pod['spec']['securityContext']) => {
+    const pod = podWith(...[0, 0o705, 0o1777, undefined].map((mode) => ({ emptyDir: { mode } })));
+    const { paths } = await start(testNode(t).volumes, { ...pod, spec: { ...pod.spec, securityContext } });
+    return paths.map((path) => access(path)[0]);
+  };
+  assert.deepEqual(await modesWith({}), [0, 0o705, 0o1777, 0o777]);
+  assert.deepEqual(await modesWith({ fsGroup: GROUP }), [0o2770, 0o2775, 0o3777, 0o2777]);
+});
+
+test("a file belongs to its user, or else to the volume's defaultUser", asRoot, async (t) => {
+  const items = [
+    { key: 'a', path: 'a', user: 0, mode: 0o400 },
+    { key: 'b', path: 'b' },
+  ];
+  const labels = LABELS.downwardAPI.items;
+  const tokens = [{ serviceAccountToken: { path: 'a', user: 12 } }, { serviceAccountToken: { path: 'b' } }];
+  const pod = podWith(
+    { secret: { secretName: 's', defaultUser: 11, items } },
+    { secret: { secretName: 's', defaultUser: 11 } },
+    { downwardAPI: { items: [...labels, ...labels.map((item) => ({ ...item, path: 'b', user: 12 }))] } },
+    { projected: { defaultUser: 11, sources: tokens } },
+  );
+  const filesWith = async (securityContext: Pod['spec']['securityContext']) => {
+    const { paths } = await start(testNode(t).volumes, { ...pod, spec: { ...pod.spec, securityContext } });
+    const described = (file: string) =>
+      access(file)
+        .map((number, i) => number.toString(i === 0 ? 8 : 10))
+        .join(':');
+    return paths.map((path) => ['a', 'b'].map((name) => described(join(path, '..data', name))).join(' '));
+  };
+  assert.deepEqual(await filesWith({}), [
+    '400:0:0 644:11:0',
+    '644:11:0 644:11:0',
+    '644:0:0 644:12:0',
+    '600:12:0 600:11:0',
+  ]);
+  assert.deepEqual(await filesWith({ runAsUser: USER, fsGroup: GROUP }), [
+    '440:0:7 644:11:7',
+    '644:11:7 644:11:7',
+    '644:0:7 644:12:7',
+    '640:12:7 640:11:7',
+  ]);
+});
+
 test('VOL-4 owners and modes survive a refresh, and restarts of the container and the kubelet', async (t) => {
   const { volumes, newKubelet, claim, folder } = testNode(t);
   const pod = podWith(
@@ -289,7 +334,7 @@ test('volumes that cannot be used are reported as in Kubernetes', async (t) => {
     [{ hostPath: { path: import.meta.filename, type: 'DirectoryOrCreate' } }, /is not a directory/],
     [{ secret: { secretName: 's', items: [{ key: 'x', path: 'x' }] } }, /non-existent secret key: x/],
     [{ persistentVolumeClaim: { claimName: 'x' } }, /^Unable to attach .* error processing PVC ns\/x/],
-    [{ ephemeral: {} }, /pod is not owner/],
+    [{ ephemeral: { volumeClaimTemplate: { spec: {} } } }, /pod is not owner/],
     [
       claim('far', { ...LAB_VOLUME, nodeAffinity: { required: { nodeSelectorTerms } } }),
       /^MountVolume.NodeAffinity/,

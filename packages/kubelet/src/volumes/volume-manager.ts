@@ -235,7 +235,10 @@ export class VolumeManager {
     // A tmpfs is lost when the node restarts, so it is then prepared again.
     if (isInMemory(volume) && this.#options.hasOwnMounts === true)
       isNew = await mountMemory(folder, memorySize(this.#options.sources.fields(pod), sizeLimit));
-    if (isNew || !this.#wasMounted(pod, volume)) setFolderMode(folder, modeOf(volume), ownersOf(pod).groupId);
+    // An fsGroup gives the owner and the group full access, whatever the volume's mode.
+    const { groupId } = ownersOf(pod);
+    const mode = modeOf(volume) | (groupId === undefined ? 0 : 0o770);
+    if (isNew || !this.#wasMounted(pod, volume)) setFolderMode(folder, mode, groupId);
   }
 
   /** Writes the files of a configMap, secret, downwardAPI or projected volume, if they have changed. */
@@ -500,9 +503,9 @@ function isInMemory({ secret, projected, downwardAPI, emptyDir }: VolumeSpec): b
   return (secret ?? projected ?? downwardAPI) !== undefined || emptyDir?.medium === 'Memory';
 }
 
-/** A new volume is open to every user in the pod. A tmpfs also has the sticky bit. */
+/** By default, a new volume is open to every user in the pod. A tmpfs also has the sticky bit. */
 function modeOf(volume: VolumeSpec): number {
-  return isInMemory(volume) ? 0o1777 : 0o777;
+  return volume.emptyDir?.mode ?? (isInMemory(volume) ? 0o1777 : 0o777);
 }
 
 function recursionOf(mode: string | undefined): Mount['recursiveReadOnly'] {
