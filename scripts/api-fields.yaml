@@ -449,7 +449,7 @@ kubelet:
   ContainerStateTerminated: containerID exitCode finishedAt message reason startedAt
   ContainerStateWaiting: message reason
   ContainerStatus: allocatedResources allocatedResourcesStatus containerID image imageID lastState name ready resources restartCount
-    started state user volumeMounts
+    started state stopSignal user volumeMounts
   ContainerUser: linux
   DaemonEndpoint: Port
   EnvFromSource: configMapRef prefix secretRef
@@ -459,12 +459,12 @@ kubelet:
     terminationMessagePath terminationMessagePolicy tty volumeDevices volumeMounts workingDir
   ExecAction: command
   FileKeySelector: key optional path volumeName
-  GRPCAction: port service
-  HTTPGetAction: host httpHeaders path port scheme
+  GRPCAction: mode port service
+  HTTPGetAction: host httpHeaders path port protocol scheme
   HTTPHeader: name value
   HostAlias: hostnames ip
   HostIP: ip
-  Lifecycle: postStart preStop
+  Lifecycle: postStart preStop stopSignal
   LifecycleHandler: exec httpGet sleep tcpSocket
   LinuxContainerUser: gid supplementalGroups uid
   LocalObjectReference: name
@@ -478,7 +478,7 @@ kubelet:
   NodeStatus: addresses allocatable capacity conditions daemonEndpoints declaredFeatures features images nodeInfo runtimeHandlers
     volumesInUse
   NodeSystemInfo: architecture bootID containerRuntimeVersion kernelVersion kubeProxyVersion kubeletVersion machineID operatingSystem
-    osImage systemUUID
+    osImage runningInUserNamespace systemUUID
   ObjectFieldSelector: fieldPath
   PodCondition: lastTransitionTime message observedGeneration reason status type
   PodDNSConfig: options searches
@@ -636,7 +636,6 @@ scheduler/optional/devices:
   ResourceSliceSpec: allNodes devices driver nodeName nodeSelector perDeviceNodeSelection pool sharedCounters skipNodeOperations
 
 missing-without-warning:
-  ContainerStatus: stopSignal
   DeleteOptions: ignoreStoreReadErrorWithClusterBreakingPotential
   Info: emulationMajor emulationMinor minCompatibilityMajor minCompatibilityMinor
   ListMeta: shardInfo

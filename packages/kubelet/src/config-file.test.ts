@@ -21,7 +21,7 @@ authentication:
 cgroupDriver: systemd
 clusterDNS: [10.96.0.10]
 evictionHard: {memory.available: 200Mi}
-featureGates: {WatchList: false}
+featureGates: {PodsAPI: false}
 fileCheckFrequency: 0s
 kubeReserved: {cpu: 100m, memory: 1Gi}
 maxPods: 20
@@ -36,7 +36,7 @@ staticPodPath: /manifests
   assert.partialDeepStrictEqual(flags, {
     'client-ca-file': '/pki/ca.crt',
     'cluster-dns': ['10.96.0.10'],
-    'feature-gates': ['WatchList=false'],
+    'feature-gates': ['PodsAPI=false'],
     'file-check-frequency': 20_000,
     'kube-reserved': ['cpu=100m', 'memory=1Gi'],
     'max-pods': 30,

@@ -202,6 +202,12 @@ export const kubeletFlags = {
     field: 'allowedUnsafeSysctls',
     description: 'unsafe sysctls that pods may set, as names or patterns such as kernel.msg*',
   },
+  'default-pod-sysctls': {
+    type: 'list',
+    default: [],
+    field: 'defaultPodSysctls',
+    description: 'sysctls for every pod that does not set them itself, such as net.core.somaxconn=1024',
+  },
   'max-parallel-starts': {
     type: 'number',
     default: 3,

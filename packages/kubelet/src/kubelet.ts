@@ -13,8 +13,8 @@ import type { KubeletContext, KubeletOptions } from './context.ts';
 import type { PodWorkerRegistry } from './core/pod-worker-registry.ts';
 import type { NodeObject } from './core/types.ts';
 import { createContext } from './create-context.ts';
-import { CredentialProviders } from './images/credential-providers.ts';
 import { choiceOf } from './flags.ts';
+import { CredentialProviders } from './images/credential-providers.ts';
 import { HOST_IMAGES } from './images/image-fetcher.ts';
 import { ImageManager } from './images/image-manager.ts';
 import { reportPulls } from './images/pull-queue.ts';
@@ -98,7 +98,7 @@ export function createKubelet(options: KubeletOptions): Kubelet {
   const userNamespaces = new UserNamespaces(flags['root-dir']);
 
   // The components that run pods and report their status.
-  const prober = new Prober({ ...context, hostIp: context.facts.hostIp });
+  const prober = new Prober({ ...context, hostIp: context.facts.hostIp, gates: context.facts.gates });
   const headers = manifestHeaders(flags);
   const mirrors = new MirrorPods({ ...context, reporter });
   const statuses = new StatusWriter(context, (pod) => mirrors.target(pod));

@@ -1,4 +1,4 @@
-import { isSidecar, type Pod, semanticEqual } from '@kubelab/api';
+import { featuresToResize, type Pod } from '@kubelab/api';
 import { type AdmissionPlugin, refused } from '../contracts/admission.ts';
 import type { Lookup } from '../objects/lookup.ts';
 import { nodeOf, resizedPod } from './pod-resize-validator.ts';
@@ -11,7 +11,7 @@ export function nodeDeclaredFeatureValidator(lookup: Lookup): AdmissionPlugin {
     name: 'NodeDeclaredFeatureValidator',
     validate(attributes) {
       const pod = resizedPod(attributes);
-      const required = pod === undefined ? [] : requiredFeatures(pod, attributes.old as Pod);
+      const required = pod === undefined ? [] : featuresToResize(pod.spec, (attributes.old as Pod).spec);
       if (pod === undefined || required.length === 0) return undefined;
       return nodeOf(pod, attributes, lookup).then(({ metadata, status }) => {
         const missing = required.filter((name) => status?.declaredFeatures?.includes(name) !== true);
@@ -21,20 +21,4 @@ export function nodeDeclaredFeatureValidator(lookup: Lookup): AdmissionPlugin {
       });
     },
   };
-}
-
-function requiredFeatures({ spec }: Pod, { spec: old }: Pod): string[] {
-  const resizesInitContainer = spec.initContainers?.some(
-    (container, index) =>
-      !isSidecar(container) && !semanticEqual(container.resources, old.initContainers?.[index]?.resources),
-  );
-  const resizesVolume = spec.volumes?.some(
-    ({ emptyDir }, index) =>
-      emptyDir?.medium === 'Memory' && emptyDir.sizeLimit !== old.volumes?.[index]?.emptyDir?.sizeLimit,
-  );
-  return [
-    ...(semanticEqual(spec.resources, old.resources) ? [] : ['InPlacePodLevelResourcesVerticalScaling']),
-    ...(resizesInitContainer === true ? ['InPlacePodVerticalScalingInitContainers'] : []),
-    ...(resizesVolume === true ? ['InPlacePodVerticalScalingMemoryBackedVolumes'] : []),
-  ];
 }

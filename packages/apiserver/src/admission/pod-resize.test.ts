@@ -54,6 +54,9 @@ suite('admission of a pod resize', () => {
   const sizes: Readonly<Record<string, (cpu: string) => object>> = {
     InPlacePodLevelResourcesVerticalScaling: resources,
     InPlacePodVerticalScalingInitContainers: (cpu) => ({ initContainers: [container('init', { cpu })] }),
+    InPlacePodVerticalScalingMemoryBackedVolumes: (size) => ({
+      volumes: [{ name: 'v', emptyDir: { medium: 'Memory', sizeLimit: `${size}Mi` } }],
+    }),
   };
   for (const [feature, sized] of Object.entries(sizes)) {
     test(`a resize that needs ${feature} is rejected unless the node declares it`, async () => {

@@ -62,7 +62,6 @@ const SECURITY_CONTEXTS = ['PodSecurityContext', 'SecurityContext'];
 
 export const GAPS: readonly Gap[] = [
   // Pods
-  { types: ['Lifecycle'], fields: ['stopSignal'], instead: "the container gets its image's stop signal" },
   {
     types: ['Capabilities'],
     fields: ['add'],

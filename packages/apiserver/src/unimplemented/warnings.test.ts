@@ -49,8 +49,7 @@ test('defaults, supported values and empty values do not cause warnings', async 
 
 test('no unimplemented-field warning is sent for a field that some nodes support, or that the server drops', async () => {
   const securityContext = { seLinuxOptions: { level: 's0' } };
-  const lifecycle = { stopSignal: 'SIGINT' };
-  const spec = { os: { name: 'linux' }, securityContext, containers: [{ ...containers[0], lifecycle }] };
+  const spec = { securityContext, containers, schedulingGroup: { podGroupName: 'group' } };
   deepEqual(await dryRun(PODS, { spec }), []);
 });
 

@@ -22,6 +22,7 @@ export const FEATURE_GAPS: Readonly<Record<string, string>> = {
   DRASchedulerFilterTimeout: 'Allocation also stops after 50,000 steps, whatever `filterTimeout` allows.',
   ExternalServiceAccountTokenSigner: '`--service-account-signing-endpoint` is rejected.',
   GracefulNodeShutdownBasedOnPodPriority: `${CONFIG} \`shutdownGracePeriodByPodPriority\`.`,
+  HugepageAwareEviction: 'Nodes have no huge pages.',
   KubeletCgroupDriverFromCRI: 'The kubelet always uses the `cgroupfs` driver.',
   KubeletCrashLoopBackOffMax: `${CONFIG} \`crashLoopBackOff\`.`,
   KubeletPSI: 'The kubelet reports no pressure stall information.',
@@ -30,6 +31,7 @@ export const FEATURE_GAPS: Readonly<Record<string, string>> = {
     'Image credential providers get no service account tokens.',
   MutableCSINodeAllocatableCount: 'The kubelet does not refresh the volume limit in a CSINode periodically.',
   SELinuxChangePolicy: SELINUX,
+  SELinuxMount: SELINUX,
   SELinuxMountReadWriteOncePod: SELINUX,
   StaleControllerConsistencyDaemonSet: STALE,
   StaleControllerConsistencyJob: STALE,
@@ -44,5 +46,6 @@ export const FEATURE_GAPS: Readonly<Record<string, string>> = {
   UnauthenticatedHTTP2DOSMitigation: 'HTTP/2 connections stay open after an unauthenticated request.',
   UnknownVersionInteroperabilityProxy:
     'API servers do not proxy to each other, and `--peer-ca-file` is rejected.',
+  WindowsCPUAndMemoryAffinity: WINDOWS,
   WindowsGracefulNodeShutdown: WINDOWS,
 };

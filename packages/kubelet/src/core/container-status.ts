@@ -1,5 +1,5 @@
-import { rfc3339 } from '@kubelab/component-base';
 import type { DeepReadonly } from '@kubelab/client';
+import { rfc3339 } from '@kubelab/component-base';
 import type { ProbeResults } from './plan-pod.ts';
 import type { Allocation } from './resize.ts';
 import { ALL_RESTARTING, LOST_EXIT_CODE, shouldRestart } from './restart-policy.ts';
@@ -8,8 +8,8 @@ import {
   type ContainerState,
   type ContainerStatus,
   type PodContainer,
-  podContainers,
   type PodObject,
+  podContainers,
 } from './types.ts';
 
 const MESSAGE_CHARS_MAX = 12 * 1024;
@@ -51,6 +51,7 @@ export interface ContainerStatusInput {
   readonly scheme: string;
   /** Whether the pod's runtime handler supports recursive read-only mounts. */
   readonly hasRecursiveReadOnly?: boolean | undefined;
+  readonly hasStopSignals?: boolean;
 }
 
 export function containerStatus(input: ContainerStatusInput): ContainerStatus {
@@ -91,6 +92,7 @@ function statusOfRun(input: ContainerStatusInput, run: ContainerRecord): Contain
     ...(container.kind === 'ephemeral' ? {} : { started: isStarted }),
     ...resourcesOf(container, isRunning ? input.applied : undefined),
     ...userOf(run),
+    ...(input.hasStopSignals === true && run.stopSignal !== undefined && { stopSignal: run.stopSignal }),
     ...volumeMountsOf(input),
   };
 }

@@ -4,10 +4,10 @@
  */
 
 /**
- * Returns the first value of `key`, or '' if the file has none. Throws if the text before that value is
- * malformed. Errors name only the line, because they end up in events, and the file may contain secrets.
+ * Returns the first value of `key`, if the file has one. Throws if the text before that value is malformed.
+ * Errors name only the line, because they end up in events, and the file may contain secrets.
  */
-export function envFileValue(text: string, key: string): string {
+export function envFileValue(text: string, key: string): string | undefined {
   const lines = text.split(/\r?\n/);
   for (let index = 0; index < lines.length; index++) {
     const line = (lines[index] ?? '').replace(/^[ \t]+/, '');
@@ -21,6 +21,7 @@ export function envFileValue(text: string, key: string): string {
     if (/[ \t]$/.test(name)) throw invalid("whitespace before '=' is not allowed");
     // As in a shell, whitespace after the equals sign assigns an empty value.
     if (/^[ \t]/.test(value)) {
+      if (!/^[ \t]+(#|$)/.test(value)) throw invalid("unexpected content after whitespace following '='");
       if (name === key) return '';
       continue;
     }
@@ -34,8 +35,9 @@ export function envFileValue(text: string, key: string): string {
     index += parts.length - 1;
     const quoted = parts.join('\n');
     const end = quoted.indexOf("'");
-    if (!/^'[ \t]*(#|$)/.test(quoted.slice(end))) throw invalid('unexpected content after closing quote');
+    if (!/^'([ \t]+#|[ \t]*$)/.test(quoted.slice(end)))
+      throw invalid('unexpected content after closing quote');
     if (name === key) return quoted.slice(0, end);
   }
-  return '';
+  return undefined;
 }

@@ -7,10 +7,11 @@
  */
 import { Buffer } from 'node:buffer';
 import { errorMessage } from '@kubelab/component-base';
+import { hasCode } from '@kubelab/component-base/errors';
 import { envFileValue } from './env-file.ts';
 import { expand } from './expand.ts';
 import { type FieldContext, fieldValue, resourceFieldValue } from './field-ref.ts';
-import { containerNamed, type ContainerSpec } from './types.ts';
+import { type ContainerSpec, containerNamed } from './types.ts';
 
 /** Returns the values of a ConfigMap or Secret, or undefined if it does not exist. */
 export type KeyedObjects = (
@@ -84,14 +85,14 @@ function fileValue(
   readFile: NonNullable<EnvInput['readFile']>,
 ): string | undefined {
   const file = `"${path}" of volume "${volumeName}"`;
-  let value: string;
+  let value: string | undefined;
   try {
     value = envFileValue(readFile(volumeName, path), key);
   } catch (error) {
+    if (optional === true && hasCode(error, 'ENOENT')) return undefined;
     throw new ConfigError(`couldn't parse env file ${file}: ${errorMessage(error)}`);
   }
-  if (value !== '') return value;
-  if (optional === true) return undefined;
+  if (value !== undefined || optional === true) return value;
   throw new ConfigError(`environment variable key "${key}" not found in file ${file}`);
 }
 

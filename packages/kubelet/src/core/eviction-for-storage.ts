@@ -2,7 +2,7 @@
  * Checks whether a pod writes more to the node's disk than its limits allow. Upstream:
  * `localStorageEviction`.
  */
-import { bytesOf, podLimits, quantityOf } from '@kubelab/api';
+import { bytesOf, isSidecar, podLimits, quantityOf } from '@kubelab/api';
 import { type PodObject } from './types.ts';
 
 export interface LocalUsage {
@@ -24,7 +24,8 @@ export function hasStorageLimit(pod: PodObject): boolean {
 export function storageProblem(pod: PodObject, usage: LocalUsage): string | undefined {
   for (const { name, emptyDir } of pod.spec.volumes ?? []) {
     const limit = emptyDir?.sizeLimit;
-    if (limit === undefined || bytesOf(limit) === 0) continue;
+    // The kernel enforces the limit of a tmpfs. It holds more only while a resize cannot shrink it.
+    if (limit === undefined || bytesOf(limit) === 0 || emptyDir?.medium === 'Memory') continue;
     if ((usage.volumeBytes.get(name) ?? 0) > bytesOf(limit)) {
       return `Usage of EmptyDir volume "${name}" exceeds the limit "${limit}". `;
     }
@@ -36,7 +37,10 @@ export function storageProblem(pod: PodObject, usage: LocalUsage): string | unde
     const text = quantityOf('ephemeral-storage', total);
     return `Pod ephemeral local storage usage exceeds the total limit of containers ${text}. `;
   }
-  for (const { name, resources } of pod.spec.containers) {
+  for (const { name, resources } of [
+    ...(pod.spec.initContainers?.filter(isSidecar) ?? []),
+    ...pod.spec.containers,
+  ]) {
     const limit = resources?.limits?.['ephemeral-storage'] ?? 0;
     if (bytesOf(limit) > 0 && (usage.containerBytes.get(name) ?? 0) > bytesOf(limit)) {
       return `Container ${name} exceeded its local ephemeral storage limit "${limit}". `;

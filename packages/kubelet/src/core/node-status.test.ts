@@ -32,6 +32,7 @@ test('the Ready condition reports why the node is not ready, and preserves lastT
       arch: 'amd64',
     },
     kubeletVersion: 'v1.35.0',
+    declaredFeatures: [],
     runtimeVersion: undefined,
     hasPodCidr: false,
     images: [],

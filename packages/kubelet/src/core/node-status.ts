@@ -1,5 +1,5 @@
 /** Creates the status of the Node object. Upstream: `nodestatus/setters.go`. */
-import { rfc3339 } from '@kubelab/component-base';
+
 import {
   aggregateMessages,
   amountOf,
@@ -11,6 +11,7 @@ import {
   transitionTime,
 } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
+import { rfc3339 } from '@kubelab/component-base';
 import type { EngineFeatures } from './runtime.ts';
 import { featureStatus } from './runtime-features.ts';
 
@@ -24,6 +25,7 @@ export interface NodeStatusInput {
   readonly port: number;
   readonly system: SystemInfo;
   readonly kubeletVersion: string;
+  readonly declaredFeatures: readonly string[];
   /** The runtime's name and version, such as `docker://20.10.24`. Undefined while the runtime is down. */
   readonly runtimeVersion: string | undefined;
   /** Undefined until the runtime has responded for the first time. */
@@ -55,21 +57,12 @@ export interface SystemInfo {
   readonly osImage: string;
   readonly os: string;
   readonly arch: string;
+  /** Undefined if the node does not report this. */
+  readonly isInUserNamespace?: boolean | undefined;
 }
 
 const IMAGES_MAX = 50;
 const IMAGE_NAMES_MAX = 5;
-
-/**
- * The scheduler and the API server look for these names in `status.declaredFeatures` before they let a pod
- * use the feature.
- */
-export const DECLARED_FEATURES: readonly string[] = [
-  'ExtendWebSocketsToKubelet',
-  'InPlacePodLevelResourcesVerticalScaling',
-  'InPlacePodVerticalScalingInitContainers',
-  'RestartAllContainersOnContainerExits',
-];
 
 /**
  * Returns the extended resources that other programs have added to the node, such as `example.com/dongle`.
@@ -99,7 +92,7 @@ export function nodeStatus(input: NodeStatusInput): NodeStatus {
     allocatable: asStored({ ...extended, ...devices('allocatable'), ...input.allocatable }),
     conditions: conditions(input),
     daemonEndpoints: { kubeletEndpoint: { Port: input.port } },
-    declaredFeatures: [...DECLARED_FEATURES],
+    declaredFeatures: [...input.declaredFeatures],
     ...(input.runtimeFeatures && featureStatus(input.runtimeFeatures)),
     images: input.images
       .map(({ names, digests = [], sizeBytes }) => ({
@@ -124,6 +117,7 @@ export function nodeStatus(input: NodeStatusInput): NodeStatus {
       machineID: system.machineId,
       operatingSystem: system.os,
       osImage: system.osImage,
+      ...(system.isInUserNamespace !== undefined && { runningInUserNamespace: system.isInUserNamespace }),
       systemUUID: system.systemUuid,
     },
     volumesInUse: [...(input.volumesInUse ?? [])],
@@ -243,7 +237,7 @@ export function allocatableOf(
       const kept = reserved.reduce((sum, part) => sum + (part[name] ?? 0), 0);
       if (kept === 0) return [name, quantity];
       const left = Math.max(0, amountOf(name, quantity) - kept);
-      const isWhole = name !== 'cpu' && left % 1024 === 0;
+      const isWhole = name === 'memory' && left % 1024 === 0;
       return [name, name === 'cpu' ? `${left}m` : isWhole ? `${left / 1024}Ki` : String(left)];
     }),
   );

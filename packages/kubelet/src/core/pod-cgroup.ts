@@ -28,19 +28,15 @@ export const NODE_PIDS = 8192;
 /** The folders of the QoS classes. Guaranteed pods are directly in `kubepods`. */
 export const QOS_FOLDERS = { Guaranteed: '', Burstable: '/burstable', BestEffort: '/besteffort' } as const;
 
-/**
- * Returns the settings for a pod's cgroup. The cgroup has a limit if the pod sets one, or if all of its
- * containers do.
- */
+/** Returns the limit of the whole pod. There is one if the pod sets it, or if all of its containers do. */
+export function podLimit(pod: PodObject, name: 'cpu' | 'memory'): number | undefined {
+  const all = [...pod.spec.containers, ...(pod.spec.initContainers ?? [])];
+  if (all.some((container) => limitOf(pod, container, name) === 0)) return undefined;
+  return podLimits(pod)[name] || undefined;
+}
+
 export function podCgroupSettings(pod: PodObject, node: NodeSize): CgroupSettings {
-  const limits = podLimits(pod);
-  const limit = (name: 'cpu' | 'memory') => {
-    const all = [...pod.spec.containers, ...(pod.spec.initContainers ?? [])];
-    return all.every((container) => limitOf(pod, container, name) > 0)
-      ? limits[name] || undefined
-      : undefined;
-  };
-  const [cpu, memory] = [limit('cpu'), limit('memory')];
+  const [cpu, memory] = [podLimit(pod, 'cpu'), podLimit(pod, 'memory')];
   return {
     cpuShares: cpuShares(podRequests(pod)['cpu'] ?? 0),
     ...(cpu === undefined ? {} : { cpuQuotaUs: cpuQuota(Math.min(cpu, node.cpuMillis)) }),

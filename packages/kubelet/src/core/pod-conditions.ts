@@ -12,7 +12,8 @@ export interface ConditionsInput {
   readonly isInitialized: boolean;
   /** True while the containers are being removed for a `RestartAllContainers` rule. */
   readonly isRestarting: boolean;
-  readonly hasSandbox: boolean;
+  /** Why containers cannot be started in the pod's sandbox yet. */
+  readonly sandboxProblem: string | undefined;
   readonly previous: readonly DeepReadonly<PodCondition>[];
   readonly resizeProblem?: ResizeProblem | undefined;
   readonly resizing?: { readonly error?: string } | undefined;
@@ -29,7 +30,7 @@ export interface ConditionsInput {
 export function podConditions(input: ConditionsInput): PodCondition[] {
   const containersReady = containersReadyCondition(input);
   const ours = [
-    { type: 'PodReadyToStartContainers', status: input.hasSandbox ? 'True' : 'False' },
+    sandboxCondition(input),
     initializedCondition(input),
     readyCondition(input, containersReady),
     { ...containersReady, type: 'ContainersReady' },
@@ -92,6 +93,21 @@ export function mergeConditions(
   const own = ours.filter(isOwnCondition);
   const types = new Set([...OWN_TYPES, ...own.map(({ type }) => type)]);
   return [...own, ...inApi.filter(({ type }) => !types.has(type))];
+}
+
+/**
+ * Matches the condition with which the scheduler says that it has dealt with a deferred resize, by preempting
+ * other pods if necessary. The scheduler ignores the pod until the kubelet removes the condition.
+ */
+export function isResizeEvaluation({ type, reason }: DeepReadonly<PodCondition>): boolean {
+  return type === 'SchedulerEvaluationCompleted' && reason === 'DeferredPodResize';
+}
+
+function sandboxCondition({ sandboxProblem: message }: ConditionsInput): Verdict {
+  const type = 'PodReadyToStartContainers';
+  return message === undefined
+    ? { type, status: 'True' }
+    : { type, status: 'False', reason: 'PodSandboxNotReady', message };
 }
 
 function resizeConditions({ resizeProblem, resizing }: ConditionsInput): Verdict[] {

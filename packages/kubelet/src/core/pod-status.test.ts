@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { podStatus, type PodStatusInput } from './pod-status.ts';
+import { type PodStatusInput, podStatus } from './pod-status.ts';
 import type { ContainerRecord } from './runtime.ts';
 import type { PodObject, PodSnapshot, PodStatus } from './types.ts';
 
@@ -173,7 +173,7 @@ const phases: [string, Partial<PodStatusInput>, string][] = [
       snapshot: withRuns(run('a', 'exited')),
       failure: { reason: 'Preempting', message: 'm' },
     },
-    'Succeeded',
+    'Failed',
   ],
   [
     'STATUS-1 a terminal phase stays',

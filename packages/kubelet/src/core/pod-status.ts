@@ -12,8 +12,8 @@
  *   STATUS-6  a pod enters a terminal phase only after all of its containers have stopped
  */
 import { getCondition, isPodTerminal, podRequests, quantityOf } from '@kubelab/api';
-import { rfc3339 } from '@kubelab/component-base';
 import type { DeepReadonly } from '@kubelab/client';
+import { rfc3339 } from '@kubelab/component-base';
 import type { Refusal } from './admission.ts';
 import { containerStatus, LOST, type WaitingReason } from './container-status.ts';
 import type { ProbeResults } from './plan-pod.ts';
@@ -48,6 +48,8 @@ export interface PodStatusInput {
   readonly scheme: string;
   /** Whether the pod's runtime handler supports recursive read-only mounts. */
   readonly hasRecursiveReadOnly?: boolean | undefined;
+  /** The feature gate `ContainerStopSignals`. */
+  readonly hasStopSignals?: boolean;
   /** True if all containers of the pod were stopped. */
   readonly isFinished: boolean;
   /** Set if the kubelet failed the pod: it was rejected or evicted, or exceeded its deadline. */
@@ -107,7 +109,7 @@ export function podStatus(input: PodStatusInput): PodStatus {
   return {
     ...(generation === undefined ? {} : { observedGeneration: generation }),
     phase: reportedPhase(input, derived),
-    ...(derived === 'Succeeded' ? {} : failureOf(input)),
+    ...failureOf(input),
     conditions: podConditions({
       pod,
       phase: derived,
@@ -115,7 +117,7 @@ export function podStatus(input: PodStatusInput): PodStatus {
       containerStatuses,
       isInitialized,
       isRestarting,
-      hasSandbox: sandbox?.isReady === true && (ip !== '' || pod.spec.hostNetwork === true),
+      sandboxProblem: sandboxProblem(sandbox, ip),
       previous: previous?.conditions ?? [],
       resizeProblem: input.resizeProblem,
       resizing: input.resizing,
@@ -131,6 +133,12 @@ export function podStatus(input: PodStatusInput): PodStatus {
     qosClass: input.qosClass,
     ...wholePodResources(input),
   };
+}
+
+function sandboxProblem(sandbox: PodSandbox | undefined, ip: string): string | undefined {
+  if (sandbox === undefined) return 'no pod sandbox exists';
+  if (!sandbox.isReady) return 'pod sandbox is not ready';
+  return ip === '' ? 'pod sandbox has no IP address' : undefined;
 }
 
 /**
@@ -225,8 +233,8 @@ function phaseOf(
   if (isPodTerminal({ status: previous })) return previous?.phase ?? 'Failed'; // STATUS-1
   const outcome = regular.every(({ state }) => state?.terminated?.exitCode === 0) ? 'Succeeded' : 'Failed';
   if (failure?.reason === 'DeadlineExceeded') return 'Failed';
-  // Upstream also lets an evicted pod succeed if it exits with 0, which hides the reason from its status.
-  if (failure !== undefined && input.isFinished) return failure.reason === 'Preempting' ? outcome : 'Failed';
+  // A pod that the kubelet has stopped fails, even if its containers exit with 0.
+  if (failure !== undefined && input.isFinished) return 'Failed';
   const specs = new Map(podContainers(pod).map(({ spec }) => [spec.name, spec]));
   const endsForGood = (status: ContainerStatus, restarts: typeof restartsAfter) => {
     const spec = specs.get(status.name);

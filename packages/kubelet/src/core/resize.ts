@@ -4,22 +4,32 @@
  */
 import {
   amountOf,
+  isMemoryEmptyDir,
   podQosClass,
   podRequests,
-  resourceAmounts,
   type ResourceRequirements,
+  resourceAmounts,
   semanticEqual,
 } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
 import type { AppliedResources, ContainerRecord, ContainerResources } from './runtime.ts';
-import { containerStatusesOf, type ContainerSpec, podContainers, type PodObject } from './types.ts';
+import {
+  type ContainerSpec,
+  containerStatusesOf,
+  type PodObject,
+  podContainers,
+  type VolumeSpec,
+} from './types.ts';
 
 export type Resources = DeepReadonly<ResourceRequirements> | undefined;
 
 /** The key for pod-level resources in an allocation. It cannot be a container's name. */
 const WHOLE_POD = '';
 
-/** Allocated resources, keyed by container name. Pod-level resources are stored under the key `WHOLE_POD`. */
+/** The key for a memory-backed volume in an allocation, where its `sizeLimit` is a memory limit. */
+const volumeKey = (name: string) => `volume/${name}`;
+
+/** Allocated resources, keyed by container name, `WHOLE_POD` or `volumeKey`. */
 export type Allocation = ReadonlyMap<string, Resources>;
 
 /**
@@ -28,12 +38,11 @@ export type Allocation = ReadonlyMap<string, Resources>;
  */
 export function allocationOf(pod: PodObject): Map<string, Resources> {
   const statuses = containerStatusesOf(pod.status);
-  return new Map<string, Resources>(
-    podContainers(pod).map(({ spec }) => {
-      const given = statuses.find(({ name, state }) => name === spec.name && state?.running !== undefined);
-      return [spec.name, given?.resources ?? spec.resources];
-    }),
-  ).set(
+  const ofContainers = podContainers(pod).map(({ spec }): [string, Resources] => {
+    const given = statuses.find(({ name, state }) => name === spec.name && state?.running !== undefined);
+    return [spec.name, given?.resources ?? spec.resources];
+  });
+  return new Map([...ofContainers, ...volumeSizes(pod)]).set(
     WHOLE_POD,
     pod.status?.resources ??
       (statuses.some(({ resources }) => resources !== undefined) ? undefined : pod.spec.resources),
@@ -43,7 +52,16 @@ export function allocationOf(pod: PodObject): Map<string, Resources> {
 /** Returns the allocation that matches the resources requested in the pod's spec. */
 export function requestedAllocation(pod: PodObject): Allocation {
   const ofContainers = podContainers(pod).map(({ spec }): [string, Resources] => [spec.name, spec.resources]);
-  return new Map(ofContainers).set(WHOLE_POD, pod.spec.resources);
+  return new Map([...ofContainers, ...volumeSizes(pod)]).set(WHOLE_POD, pod.spec.resources);
+}
+
+function volumeSizes({ spec: { volumes = [] } }: PodObject): [string, Resources][] {
+  return volumes
+    .filter(isMemoryEmptyDir)
+    .map(({ name, emptyDir: { sizeLimit } = {} }) => [
+      volumeKey(name),
+      sizeLimit === undefined ? undefined : { limits: { memory: sizeLimit } },
+    ]);
 }
 
 export interface ResizeProblem {
@@ -109,7 +127,7 @@ export interface ResizingPod {
 /**
  * Returns the other pods with the resources that they will have once the resizes that take precedence over
  * `own` are accepted. RESIZE-3: resizes that increase no request come first, then higher priorities, then
- * Guaranteed pods, and then those that have waited longest.
+ * pods that may preempt others, then Guaranteed pods, and then those that have waited longest.
  */
 export function afterEarlierResizes(
   own: ResizingPod,
@@ -138,6 +156,7 @@ function rankOf(pod: PodObject, { wanted, deferredAtMs = Number.MAX_SAFE_INTEGER
   return [
     Number(increases),
     -(pod.spec.priority ?? 0),
+    Number(pod.spec.preemptionPolicy === 'Never'),
     Number(podQosClass(pod) !== 'Guaranteed'),
     deferredAtMs,
   ];
@@ -150,10 +169,16 @@ export function withAllocation(pod: PodObject, allocation: Allocation): PodObjec
     ...container,
     resources: allocation.get(container.name),
   });
+  const sized = (volume: VolumeSpec): VolumeSpec => {
+    const sizeLimit = allocation.get(volumeKey(volume.name))?.limits?.['memory'];
+    return isMemoryEmptyDir(volume) ? { ...volume, emptyDir: { ...volume.emptyDir, sizeLimit } } : volume;
+  };
+
   return {
     ...pod,
     spec: {
       ...pod.spec,
+      ...(pod.spec.volumes && { volumes: pod.spec.volumes.map(sized) }),
       resources: allocation.get(WHOLE_POD),
       containers: pod.spec.containers.map(given),
       ...(pod.spec.initContainers === undefined
@@ -209,6 +234,23 @@ export function resourceChange(
   };
 }
 
+/**
+ * Rejects a resize that changes a request of a Guaranteed pod, on a node that assigns CPUs or memory to
+ * containers exclusively.
+ */
+export function exclusiveResizeProblem(
+  wanted: PodObject,
+  allocated: PodObject,
+  name: 'CPU' | 'memory',
+): string | undefined {
+  const resource = name.toLowerCase();
+  const requests = (pod: PodObject) =>
+    podContainers(pod).map(({ spec }) => amountOf(resource, spec.resources?.requests?.[resource] ?? 0));
+  if (podQosClass(wanted) !== 'Guaranteed' || semanticEqual(requests(wanted), requests(allocated)))
+    return undefined;
+  return `Resize is infeasible for Guaranteed Pods when ${name} allocation mode is exclusive`;
+}
+
 /** Reports whether `limit` is lower than `before`. A value of 0 means unlimited. */
 export function isLower(limit: number, before: number): boolean {
   return limit > 0 && (before === 0 || limit < before);
@@ -217,9 +259,11 @@ export function isLower(limit: number, before: number): boolean {
 /** Returns the message of a resize event, which ends with the containers' resources as JSON. */
 export function resizeMessage(stage: string, { metadata, spec }: PodObject, error?: string): string {
   const summary = ({ name, resources = {} }: ContainerSpec) => ({ name, resources });
+  const volumes = spec.volumes?.filter(isMemoryEmptyDir).map(({ name, emptyDir }) => ({ name, emptyDir }));
   const details = {
     initContainers: spec.initContainers?.map(summary),
     containers: spec.containers.map(summary),
+    volumes: volumes?.length ? volumes : undefined,
     generation: metadata.generation ?? 0,
     error,
   };

@@ -51,7 +51,7 @@ export interface Runtime {
   createContainer(sandboxId: string, config: ContainerConfig): Promise<string>;
   startContainer(id: string): Promise<void>;
   /**
-   * Sends the image's stop signal, and kills the container after the grace period. A second call with a
+   * Sends the container's stop signal, and kills the container after the grace period. A second call with a
    * shorter grace period overrides the first.
    */
   stopContainer(id: string, gracePeriodSeconds: number): Promise<void>;
@@ -339,6 +339,8 @@ export interface ContainerConfig {
   readonly stdin: boolean;
   readonly stdinOnce: boolean;
   readonly tty: boolean;
+  /** A name such as `SIGUSR1`, or undefined for the image's stop signal. */
+  readonly stopSignal?: string | undefined;
   readonly namespaces: NamespaceOptions;
   /** For an ephemeral container, the container whose process namespace it shares. */
   readonly targetContainerId?: string | undefined;
@@ -383,6 +385,8 @@ export interface ContainerRecord {
   readonly isLost?: boolean;
   /** The engine's error, if the container could not start. */
   readonly error?: string;
+  /** The signal that will stop the container; undefined if the runtime does not return it. */
+  readonly stopSignal?: string | undefined;
   /** The current resources; undefined if the runtime does not return them. */
   readonly resources?: AppliedResources;
   /** The identity with which the first process was started; undefined if the runtime does not return it. */

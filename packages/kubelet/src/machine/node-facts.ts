@@ -1,8 +1,10 @@
 import { dirname, join } from 'node:path';
 import { resourceAmounts } from '@kubelab/api';
 import { parseDuration } from '@kubelab/component-base';
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { splitList } from '@kubelab/component-base/ip';
 import { type CpuSet, parseCpuSet } from '../core/cpu-set.ts';
+import { declaredFeatures } from '../core/declared-features.ts';
 import {
   parseThresholds,
   reservedByThresholds,
@@ -13,7 +15,7 @@ import type { FieldContext } from '../core/field-ref.ts';
 import { allocatableOf, parseCapacity, parseReserved } from '../core/node-status.ts';
 import type { NodeSize } from '../core/resources.ts';
 import type { Runtime } from '../core/runtime.ts';
-import { parseAllowedSysctls } from '../core/sysctls.ts';
+import { parseAllowedSysctls, parseDefaultSysctls } from '../core/sysctls.ts';
 import type { PodObject } from '../core/types.ts';
 import type { KubeletFlags } from '../flags.ts';
 import type { Machine } from './system-info.ts';
@@ -22,6 +24,8 @@ type Quantities = Readonly<Record<string, string>>;
 
 /** Values derived from the flags, the machine and the runtime. They do not change while the kubelet runs. */
 export interface NodeFacts extends Pick<Machine, 'nodeName' | 'system' | 'nodeDns'> {
+  readonly gates: FeatureGates;
+  readonly declaredFeatures: readonly string[];
   readonly hostIp: string;
   /** All addresses of the node, `hostIp` first. */
   readonly hostIps: readonly string[];
@@ -37,6 +41,8 @@ export interface NodeFacts extends Pick<Machine, 'nodeName' | 'system' | 'nodeDn
   readonly thresholds: readonly Threshold[];
   /** The unsafe sysctls that pods may set. */
   readonly allowedSysctls: readonly string[];
+  /** The sysctls of every pod that does not set them itself. */
+  readonly defaultSysctls: Readonly<Record<string, string>>;
   readonly certDir: string;
   /** kubelab's own paths, which pods may not mount. */
   readonly ownPaths: readonly string[];
@@ -75,10 +81,19 @@ export function nodeFacts(
     reservedByThresholds(onMachine.thresholds, resourceAmounts(capacity)),
   );
   const hostIps = splitList(flags['node-ip']);
+  const gates = new FeatureGates(flags['feature-gates']);
+  if (flags['default-pod-sysctls'].length > 0 && !gates.enabled('DefaultPodSysctls'))
+    throw new Error('defaultPodSysctls requires the DefaultPodSysctls feature gate');
+
   return {
     ...onMachine,
+    gates,
+    declaredFeatures: declaredFeatures(gates),
     nodeName: machine.nodeName,
-    system: machine.system,
+    system: {
+      ...machine.system,
+      ...(!gates.enabled('KubeletInUserNamespace') && { isInUserNamespace: undefined }),
+    },
     nodeDns: machine.nodeDns,
     hostIp: hostIps[0] ?? '',
     hostIps,
@@ -92,6 +107,7 @@ export function nodeFacts(
     unreserved: sizeOf(unreserved),
     reservedCpus,
     allowedSysctls: parseAllowedSysctls(flags['allowed-unsafe-sysctls']),
+    defaultSysctls: parseDefaultSysctls(flags['default-pod-sysctls']),
     certDir: flags['cert-dir'] ?? join(flags['root-dir'], 'pki'),
     ownPaths: ownPaths(flags),
   };

@@ -1,13 +1,13 @@
 import { statfs } from 'node:fs/promises';
 import { cpus, hostname, release, totalmem } from 'node:os';
 import { dirname } from 'node:path';
-import { harmless, hasCode } from '@kubelab/component-base/errors';
 import { type NodeDns, parseResolvConf } from '@kubelab/api/pod-dns';
+import { harmless, hasCode } from '@kubelab/component-base/errors';
 import type { SystemInfo } from '../core/node-status.ts';
 import { ARCH } from '../core/runtime.ts';
 import { textOrEmpty } from '../files.ts';
 import type { KubeletFlags } from '../flags.ts';
-import { lowestOomScore } from './user-namespace.ts';
+import { isInUserNamespace, lowestOomScore } from './user-namespace.ts';
 
 /** Information about the machine that the kubelet collects at startup. */
 export interface Machine {
@@ -53,6 +53,7 @@ export async function systemInfo(): Promise<SystemInfo> {
     osImage: /^PRETTY_NAME="?([^"\n]*)"?$/m.exec(osRelease)?.[1] ?? 'Linux',
     os: 'linux',
     arch: ARCH,
+    isInUserNamespace: await isInUserNamespace(),
   };
 }
 
@@ -64,7 +65,7 @@ async function machineCapacity(rootDir: string): Promise<Record<string, string>>
   const disk = await diskBytes(rootDir);
   return {
     cpu: String(cpus().length),
-    ...(disk === undefined ? {} : { 'ephemeral-storage': `${Math.floor(disk / 1024)}Ki` }),
+    ...(disk === undefined ? {} : { 'ephemeral-storage': String(disk) }),
     'hugepages-1Gi': '0',
     'hugepages-2Mi': '0',
     memory: `${Math.floor(totalmem() / 1024)}Ki`,

@@ -9,18 +9,17 @@ import {
   type Taint,
 } from '@kubelab/api';
 import { errorMessage, KUBERNETES_VERSION, logFailure } from '@kubelab/component-base';
-import { WatchHealth } from '@kubelab/component-base/watch-health';
 import { harmless } from '@kubelab/component-base/errors';
 import { splitList } from '@kubelab/component-base/ip';
+import { WatchHealth } from '@kubelab/component-base/watch-health';
 import type { KubeletContext } from '../context.ts';
 import type { Pressure } from '../core/eviction.ts';
 import { type NodeEvent, nodeEvents } from '../core/node-events.ts';
 import {
-  DECLARED_FEATURES,
   extendedResources,
+  type NodeStatusInput,
   nodeLabels,
   nodeStatus,
-  type NodeStatusInput,
   OWN_CONDITIONS,
   withoutHeartbeats,
 } from '../core/node-status.ts';
@@ -242,7 +241,7 @@ export class NodeReporter {
     const keepsAddresses = this.#hasCloudProvider && present.length > 0;
     const isChanged = !semanticEqual(
       withoutHeartbeats({ ...status, addresses: keepsAddresses ? present : addresses }),
-      withoutHeartbeats(kubeletFields(this.#node, this.#context.usesCniPlugin)),
+      withoutHeartbeats(kubeletFields(this.#node, this.#context)),
     );
     if (!isChanged && clock.monotonic() - this.#writtenAtMs < HEARTBEAT_MS) return;
     const before = this.#node;
@@ -321,6 +320,7 @@ export class NodeReporter {
       system: facts.system,
       port: flags.port,
       kubeletVersion: this.#context.kubeletVersion ?? KUBERNETES_VERSION,
+      declaredFeatures: facts.declaredFeatures,
       hasPodCidr: podCidr.cidr !== undefined,
       usesCniPlugin: this.#context.usesCniPlugin,
       networkProblem: this.#state.runtimeVersion === undefined ? undefined : this.#networkProblem,
@@ -369,7 +369,10 @@ function withdrawn(node: NodeObject | undefined): Record<string, null> {
 }
 
 /** Returns the status fields that the kubelet writes, so that changes to other fields are ignored. */
-function kubeletFields(node: NodeObject | undefined, usesCniPlugin: boolean): NodeObject['status'] {
+function kubeletFields(
+  node: NodeObject | undefined,
+  { facts, usesCniPlugin }: KubeletContext,
+): NodeObject['status'] {
   const status = node?.status ?? {};
   const { addresses, capacity, allocatable, daemonEndpoints, nodeInfo, volumesInUse = [] } = status;
   const conditions = status.conditions?.filter(
@@ -381,12 +384,12 @@ function kubeletFields(node: NodeObject | undefined, usesCniPlugin: boolean): No
     allocatable,
     conditions,
     daemonEndpoints,
-    // Older API servers drop `declaredFeatures`. Fill it in, so that the missing field does not look like a
-    // status change.
-    declaredFeatures: status.declaredFeatures ?? [...DECLARED_FEATURES],
+    // An API server that is older, or has the gate turned off, drops `declaredFeatures` and
+    // `runningInUserNamespace`. Fill them in, so that a missing field does not look like a status change.
+    declaredFeatures: status.declaredFeatures ?? facts.declaredFeatures,
     features: status.features,
     images: status.images,
-    nodeInfo,
+    nodeInfo: nodeInfo && { runningInUserNamespace: facts.system.isInUserNamespace, ...nodeInfo },
     runtimeHandlers: status.runtimeHandlers,
     volumesInUse,
   };

@@ -49,7 +49,7 @@ export interface OptionalPart {
   grant?(pod: PodObject, container: ContainerSpec): Grant | Promise<Grant>;
   completeStatus?(status: PodStatus, pod: PodObject): PodStatus;
   /** Returns the reason why a running pod cannot be resized, or undefined if it can. */
-  resizeProblem?(pod: PodObject): string | undefined;
+  resizeProblem?(wanted: PodObject, allocated: PodObject): string | undefined;
   /** Called when the pod has terminated, and again when it is deleted. */
   release?(podUid: string): Promise<void>;
   /**

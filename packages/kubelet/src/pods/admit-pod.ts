@@ -8,8 +8,9 @@
  * In Kubernetes: `predicateAdmitHandler` in pkg/kubelet/lifecycle/predicate.go, and
  * `CriticalPodAdmissionHandler` in pkg/kubelet/preemption/preemption.go.
  */
-import { Node, podQosClass } from '@kubelab/api';
+import { featuresToRun, Node, podQosClass } from '@kubelab/api';
 import { admit, type Refusal, shortages } from '../core/admission.ts';
+import { featureRefusal } from '../core/declared-features.ts';
 import { isCritical, pressureRefusal } from '../core/eviction.ts';
 import type { PodWorkerHandle } from '../core/pod-worker-registry.ts';
 import { victimsFor } from '../core/preemption.ts';
@@ -58,7 +59,9 @@ function nodeRefusal(deps: PodDeps, pod: PodObject, fresh?: NodeObject): Refusal
     return { reason: 'NodeShutdown', message: 'Pod was rejected as the node is shutting down.' };
   const pressure = pressureRefusal(pod, reporter.state.pressures, podQosClass(pod) === 'BestEffort');
   if (pressure !== undefined) return { reason: 'Evicted', message: pressure };
-  const forbidden = sysctlRefusal(pod, facts.allowedSysctls);
+  const forbidden =
+    sysctlRefusal(pod, facts.allowedSysctls) ??
+    featureRefusal(featuresToRun(pod.spec), facts.declaredFeatures);
   if (forbidden !== undefined) return forbidden;
   const node = fresh ?? nodes.get(facts.nodeName) ?? reporter.node;
   const rivals = workers.competingWith(pod).filter((worker) => !preempted.has(worker));

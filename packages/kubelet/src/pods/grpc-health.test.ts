@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
-import { createServer, type ServerHttp2Stream } from 'node:http2';
+import { createSecureServer, createServer, type Http2Server, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
-import { test } from 'node:test';
-import { probeGrpc, frame } from './grpc-health.ts';
+import { type TestContext, test } from 'node:test';
+import { createAuthority, issueCertificate } from '@kubelab/pki';
+import { frame, probeGrpc } from './grpc-health.ts';
 
-test('a gRPC probe checks the health of the named service', async (context) => {
-  const server = createServer();
+/** Serves the health of the service `shop`, and returns the port. */
+async function serve(context: TestContext, server: Pick<Http2Server, 'on' | 'listen' | 'close' | 'address'>) {
   server.on('stream', (stream: ServerHttp2Stream) => {
     const pieces: Buffer[] = [];
     stream.on('data', (chunk: Buffer) => pieces.push(chunk));
@@ -18,7 +19,11 @@ test('a gRPC probe checks the health of the named service', async (context) => {
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   context.after(() => server.close());
-  const { port } = server.address() as AddressInfo;
+  return (server.address() as AddressInfo).port;
+}
+
+test('a gRPC probe checks the health of the named service', async (context) => {
+  const port = await serve(context, createServer());
   assert.deepEqual(await probeGrpc('127.0.0.1', port, 'shop', 1_000), {
     ok: true,
     output: 'service healthy',
@@ -29,6 +34,25 @@ test('a gRPC probe checks the health of the named service', async (context) => {
   );
   assert.deepEqual(await probeGrpc('127.0.0.1', 1, '', 1_000), {
     ok: false,
-    output: 'timeout: failed to connect service "127.0.0.1:1" within 1s: context deadline exceeded',
+    output:
+      'error: failed to connect service at "127.0.0.1:1": connection error: ' +
+      'desc = "transport: Error while dialing: dial tcp 127.0.0.1:1: connect: connection refused"',
   });
+});
+
+test('a gRPC probe with TLS accepts any certificate, and the mode must match the server', async (context) => {
+  const now = Date.now();
+  const pair = await issueCertificate(
+    await createAuthority('ca', now),
+    { commonName: 'other', usages: ['server'] },
+    now,
+  );
+  const secure = await serve(context, createSecureServer(pair) as unknown as Http2Server);
+  const plain = await serve(context, createServer());
+  const output = async (port: number, usesTls: boolean) =>
+    (await probeGrpc('127.0.0.1', port, 'shop', 10_000, usesTls)).output;
+
+  assert.equal(await output(secure, true), 'service healthy');
+  assert.match(await output(secure, false), /^error: failed to connect service at /);
+  assert.match(await output(plain, true), /^error: failed to connect .* authentication handshake failed/);
 });

@@ -1,37 +1,50 @@
-import { KUBERNETES_MINOR } from '@kubelab/component-base';
-import { hostPort } from '@kubelab/component-base/ip';
 import { connect } from 'node:http2';
+import { KUBERNETES_MINOR, TIMER_MS_MAX } from '@kubelab/component-base';
+import { hostPort } from '@kubelab/component-base/ip';
 import { percentDecoded } from '@kubelab/component-base/text';
 import { goDuration } from '../core/backoff.ts';
 import type { Outcome } from '../core/types.ts';
+import { NOT_TLS, socketError } from './http-get.ts';
 
 const STATUSES = ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'];
 const SERVING = 1;
 const FRAME_HEADER_BYTES = 5;
+const HANDSHAKE_FAILED =
+  'authentication handshake failed: tls: first record does not look like a TLS handshake';
 
 /**
  * Calls `grpc.health.v1.Health/Check` directly over HTTP/2. No gRPC library is needed, because the request
  * has just one string field and the response just one enum field.
  */
-export function probeGrpc(host: string, port: number, service: string, timeoutMs: number): Promise<Outcome> {
+export function probeGrpc(
+  host: string,
+  port: number,
+  service: string,
+  timeoutMs: number,
+  usesTls = false,
+): Promise<Outcome> {
   return new Promise((resolve) => {
-    const session = connect(`http://${hostPort(host, port)}`);
+    const address = hostPort(host, port);
+    // The certificates of pods are not verified, as in upstream.
+    const session = connect(`${usesTls ? 'https' : 'http'}://${address}`, { rejectUnauthorized: false });
     const finish = (outcome: Outcome) => {
+      clearTimeout(timer);
       session.destroy();
       resolve(outcome);
     };
     const fail = (output: string) => finish({ ok: false, output });
-    const within = `within ${goDuration(timeoutMs)}`;
-    const deadline = 'context deadline exceeded';
-    // Report every connection error as a timeout, because upstream's client keeps trying to connect until the
-    // timeout.
-    const noConnection = () =>
-      fail(`timeout: failed to connect service "${hostPort(host, port)}" ${within}: ${deadline}`);
-    let isConnected = false;
-    session.on('remoteSettings', () => (isConnected = true));
-    session.setTimeout(timeoutMs, () =>
-      isConnected ? fail(`timeout: health rpc did not complete ${within}`) : noConnection(),
+    const timer = setTimeout(
+      () => fail(`timeout: health rpc did not complete within ${goDuration(timeoutMs)}`),
+      Math.min(timeoutMs, TIMER_MS_MAX),
     );
+    const noConnection = (error: Error) => {
+      const why = socketError((error.cause ?? error) as Error, host, port);
+      const detail =
+        why === NOT_TLS ? HANDSHAKE_FAILED : why.startsWith('dial ') ? `Error while dialing: ${why}` : why;
+      fail(
+        `error: failed to connect service at "${address}": connection error: desc = "transport: ${detail}"`,
+      );
+    };
     session.on('error', noConnection);
     const stream = session.request({
       ':method': 'POST',
@@ -56,7 +69,9 @@ export function probeGrpc(host: string, port: number, service: string, timeoutMs
     });
     stream.on('error', noConnection);
     stream.on('end', () => {
-      if (code === UNIMPLEMENTED)
+      if (code === undefined && reply.length === 0)
+        noConnection(new Error('the server closed the connection'));
+      else if (code === UNIMPLEMENTED)
         fail(
           `error: this server does not implement the grpc health protocol (grpc.health.v1.Health): ${message}`,
         );

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { createServer as createHttp2Server } from 'node:http2';
 import { type AddressInfo, createServer } from 'node:net';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import { realClock as clock } from '@kubelab/component-base';
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import type { Outcome } from '../core/types.ts';
 import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
 import { type HandlerTarget, runHook, runProbe } from './handlers.ts';
@@ -57,7 +59,7 @@ function summary({ ok, isError, isWarning, output }: Outcome): string {
 }
 
 const probe = (spec: Parameters<typeof runProbe>[0], timeoutMs = TIMEOUT_MS) =>
-  runProbe(spec, target, timeoutMs).then(summary);
+  runProbe(spec, { ...target, gates: new FeatureGates() }, timeoutMs).then(summary);
 const hook = (spec: Parameters<typeof runHook>[0]) => runHook(spec, target, TIMEOUT_MS).then(summary);
 
 const CHUNKED = `${OK}Transfer-Encoding: chunked\r\n`;
@@ -178,4 +180,32 @@ test('only a hook falls back from HTTPS to HTTP, and it omits its credentials', 
   assert.match(await probe({ httpGet }), /^failure: .*server gave HTTP response to HTTPS client$/);
   assert.match(await hook({ httpGet }), /^warning: .*retry with HTTP succeeded$/);
   assert.doesNotMatch(requests.join(), /secret/);
+});
+
+test('a probe with the protocol HTTP2 needs a server that speaks h2c, and follows its redirects', async (t) => {
+  const server = createHttp2Server((request, response) => {
+    const { url, authority, headers } = request;
+    if (url === '/moved') response.writeHead(302, { location: '/' }).end();
+    else if (url === '/broken') response.writeHead(500).end();
+    else if (url === '/closed') request.stream.close();
+    else if (url !== '/slow') response.end(`${authority} ${headers['x-a']} ${headers['user-agent']}`);
+  }).listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  t.after(() => server.close());
+  const httpHeaders = Object.entries({ Host: 'shop', 'X-A': 'b', Connection: 'close' }).map(
+    ([name, value]) => ({ name, value }),
+  );
+  const httpGet = { port: (server.address() as AddressInfo).port, protocol: 'HTTP2', httpHeaders };
+  const get = (more: object, timeoutMs?: number) => probe({ httpGet: { ...httpGet, ...more } }, timeoutMs);
+
+  assert.match(await get({ path: '/moved' }), /^success: shop b kube-probe\/1\.\d+$/);
+  assert.equal(await get({ path: '/broken' }), 'failure: HTTP probe failed with statuscode: 500');
+  assert.match(await get({ path: '/closed' }), /^failure: Get "http:.*": unexpected EOF$/);
+  assert.match(await get({ path: '/slow' }, 50), /^failure: .* exceeded while awaiting headers\)$/);
+  assert.match(await get({ port: 1 }), /^failure: .*connect: connection refused$/);
+  assert.match(await get({ port: (await serve(t, `${OK}\r\n`)).port }), /^failure: Get "http:/);
+  assert.match(await get({ protocol: 'HTTP1' }), /^failure: Get "http:/);
+
+  const gates = new FeatureGates(['H2CContainerProbe=false']);
+  assert.equal((await runProbe({ httpGet }, { ...target, gates }, TIMEOUT_MS)).ok, false);
 });

@@ -1,17 +1,18 @@
 /** The actions of probes and hooks: run a command, HTTP request, TCP connection, gRPC request, sleep. */
 import { connect } from 'node:net';
 import type { DeepReadonly, LifecycleHandler, Probe } from '@kubelab/api';
-import { hostPort } from '@kubelab/component-base/ip';
 import { errorMessage, KUBERNETES_MINOR, TIMER_MS_MAX } from '@kubelab/component-base';
+import type { FeatureGates } from '@kubelab/component-base/feature-gates';
+import { hostPort } from '@kubelab/component-base/ip';
 import type { KubeletContext } from '../context.ts';
 import { goDuration } from '../core/backoff.ts';
 import { expandAll } from '../core/expand.ts';
 import { OUTPUT_BYTES_MAX } from '../core/http-response.ts';
 import type { ContainerSpec, Outcome } from '../core/types.ts';
 import {
-  httpGet,
   type HttpReply,
   type HttpRequest,
+  httpGet,
   NOT_TLS,
   socketError,
   withoutHeader,
@@ -29,10 +30,10 @@ const SUCCESS: Outcome = { ok: true, output: '' };
 /** Runs a probe once. It succeeds, fails, or cannot run (`isError`). Never throws. */
 export async function runProbe(
   probe: DeepReadonly<Probe>,
-  target: HandlerTarget,
+  target: HandlerTarget & { readonly gates: FeatureGates },
   timeoutMs: number,
 ): Promise<Outcome> {
-  const { container, podIp } = target;
+  const { container, gates, podIp } = target;
   try {
     if (probe.exec !== undefined) {
       // Only literal values are used, so a variable with `valueFrom` expands to nothing, as in upstream.
@@ -40,7 +41,8 @@ export async function runProbe(
       return await runCommand(expandAll(probe.exec.command, env) ?? [], target, timeoutMs);
     }
     if (probe.httpGet !== undefined) {
-      const reply = httpGet(httpRequest(probe.httpGet, target, 'probe'), deadline(timeoutMs));
+      const isHttp2 = probe.httpGet.protocol === 'HTTP2' && gates.enabled('H2CContainerProbe');
+      const reply = httpGet({ ...httpRequest(probe.httpGet, target, 'probe'), isHttp2 }, deadline(timeoutMs));
       return await reply.then(httpProbeOutcome, failure);
     }
     if (probe.tcpSocket !== undefined) {
@@ -49,7 +51,9 @@ export async function runProbe(
     }
     if (probe.grpc === undefined) throw new Error('missing probe handler');
     const { probeGrpc } = await import('./grpc-health.ts');
-    return await probeGrpc(podIp, probe.grpc.port, probe.grpc.service ?? '', timeoutMs);
+    const { port, service = '', mode } = probe.grpc;
+    const usesTls = mode === 'TLS' && gates.enabled('GRPCContainerProbeTLS');
+    return await probeGrpc(podIp, port, service, timeoutMs, usesTls);
   } catch (error) {
     return { ...failure(error), isError: true };
   }
@@ -105,8 +109,7 @@ async function runCommand(
 function portNumber(port: number | string, container: ContainerSpec): number {
   const number =
     typeof port === 'number' ? port : container.ports?.find(({ name }) => name === port)?.containerPort;
-  // This is upstream's message for an unknown name, and the one that users search for.
-  if (number === undefined) throw new Error(`strconv.Atoi: parsing "${port}": invalid syntax`);
+  if (number === undefined) throw new Error(`port "${port}" not found`);
   return number;
 }
 

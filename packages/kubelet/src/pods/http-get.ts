@@ -1,8 +1,10 @@
 /** The HTTP client of probes and hooks. */
+import { once } from 'node:events';
+import type { IncomingHttpHeaders } from 'node:http2';
 import { connect, isIP } from 'node:net';
 import { HEADER_BYTES_MAX } from '@kubelab/component-base/http';
 import { hostPort } from '@kubelab/component-base/ip';
-import { parseBody, parseHead, type ResponseHead } from '../core/http-response.ts';
+import { OUTPUT_BYTES_MAX, parseBody, parseHead, type ResponseHead } from '../core/http-response.ts';
 
 export interface HttpRequest {
   readonly scheme: string;
@@ -11,6 +13,7 @@ export interface HttpRequest {
   /** The path and the query, which are sent unchanged. */
   readonly path: string;
   readonly headers: readonly { readonly name: string; readonly value: string }[];
+  readonly isHttp2?: boolean;
 }
 
 export interface HttpReply extends Pick<ResponseHead, 'code' | 'location'> {
@@ -26,7 +29,8 @@ const REDIRECT_CODES = new Set([301, 302, 303, 307, 308]);
 export async function httpGet(first: HttpRequest, signal: AbortSignal): Promise<HttpReply> {
   for (let request = first, count = 1; ; count++) {
     const url = `${request.scheme}://${hostPort(request.host, request.port)}${request.path}`;
-    const reply = await getOnce(request, signal).catch((cause: Error) => {
+    const get = request.isHttp2 && request.scheme === 'http' ? getWithHttp2 : getOnce;
+    const reply = await get(request, signal).catch((cause: Error) => {
       throw new Error(`Get "${url}": ${cause.message}`, { cause });
     });
     const { code, location } = reply;
@@ -87,14 +91,55 @@ async function getOnce(request: HttpRequest, signal: AbortSignal): Promise<HttpR
     }
     throw new Error(`net/http: server response headers exceeded ${HEADER_BYTES_MAX} bytes; aborted`);
   } catch (cause) {
-    const phase = head ? 'or context cancellation while reading body' : 'exceeded while awaiting headers';
     const message = signal.aborted
-      ? `context deadline exceeded (Client.Timeout ${phase})`
+      ? timeoutMessage(head !== undefined)
       : socketError(cause as Error, host, port, local);
     if (head === undefined) throw new Error(message, { cause });
     return { ...head, body: new Error(message) };
   } finally {
     socket.destroy();
+  }
+}
+
+function timeoutMessage(hasHeaders: boolean): string {
+  const phase = hasHeaders ? 'or context cancellation while reading body' : 'exceeded while awaiting headers';
+  return `context deadline exceeded (Client.Timeout ${phase})`;
+}
+
+/** HTTP/2 forbids the headers that control an HTTP/1 connection, and has `:authority` in place of `Host`. */
+const LEFT_OUT = /^(connection|host|keep-alive|proxy-connection|transfer-encoding|upgrade)$/i;
+
+/** Speaks HTTP/2 without TLS (h2c) from the first byte, for a probe with `protocol: HTTP2`. */
+async function getWithHttp2(request: HttpRequest, signal: AbortSignal): Promise<HttpReply> {
+  const { host, port, path, headers } = request;
+  const session = (await import('node:http2')).connect(`http://${hostPort(host, port)}`);
+  let sessionError: Error | undefined;
+  session.on('error', (error: Error) => (sessionError = error));
+
+  let head: Omit<HttpReply, 'body'> | undefined;
+  try {
+    const authority = headers.find(({ name }) => name === 'Host')?.value || hostPort(host, port);
+    const own = headers.flatMap(({ name, value }) => (LEFT_OUT.test(name) ? [] : [name, value]));
+    const stream = session.request([':path', path, ':authority', authority, ...own], { signal });
+    // A server that closes the connection without a response ends the stream without an error.
+    stream.once('close', () => head ?? stream.emit('error', new Error('unexpected EOF')));
+    stream.on('error', () => stream.destroy());
+    const [response] = (await once(stream, 'response')) as [IncomingHttpHeaders];
+    head = { code: Number(response[':status']), location: response.location ?? '' };
+
+    let body = Buffer.alloc(0);
+    for await (const chunk of stream) {
+      body = Buffer.concat([body, chunk as Buffer]);
+      if (body.length >= OUTPUT_BYTES_MAX) break;
+    }
+    return { ...head, body: body.toString('utf8', 0, OUTPUT_BYTES_MAX) };
+  } catch (error) {
+    const cause = sessionError ?? (((error as Error).cause ?? error) as Error);
+    const message = signal.aborted ? timeoutMessage(head !== undefined) : socketError(cause, host, port);
+    if (head === undefined) throw new Error(message, { cause: error });
+    return { ...head, body: new Error(message) };
+  } finally {
+    session.destroy();
   }
 }
 

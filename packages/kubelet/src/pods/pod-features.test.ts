@@ -5,7 +5,7 @@ import { afterEach, test } from 'node:test';
 import { Event, getCondition, type NewObject, Pod } from '@kubelab/api';
 import { type LogFields, realClock, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
-import { parseAllowedSysctls } from '../core/sysctls.ts';
+import { parseAllowedSysctls, parseDefaultSysctls } from '../core/sysctls.ts';
 import { HollowRuntime } from '../runtime/hollow/hollow-runtime.ts';
 import { startTestKubelet, type TestKubelet, testPod } from '../testing/test-kubelet.ts';
 
@@ -119,7 +119,7 @@ test('an in-place resize is applied immediately, deferred if the node is full, o
   await eventually('nothing is pending', () => pending() === undefined);
 });
 
-test('RESIZE-3 deferred resizes are accepted by priority, then QoS class, then age', async () => {
+test('RESIZE-3 deferred resizes are accepted by priority, then preemption policy, then QoS class, then age', async () => {
   kubelet = await startTestKubelet();
   const asks = (cpu: string, more = {}) => ({
     resources: { requests: { cpu, ...more }, limits: { cpu, ...more } },
@@ -127,15 +127,21 @@ test('RESIZE-3 deferred resizes are accepted by priority, then QoS class, then a
   await runPod(testPod('large', {}, asks('3')));
   const isDeferred = (name: string) =>
     getCondition(podNamed(name)?.status?.conditions, 'PodResizePending')?.reason === 'Deferred';
-  for (const name of ['older', 'guaranteed', 'important', 'newer']) {
+  for (const name of ['polite', 'older', 'guaranteed', 'important', 'newer']) {
     const more = name === 'guaranteed' ? { memory: '64Mi' } : {};
-    await runPod(testPod(name, { priority: name === 'important' ? 10 : 0 }, asks('100m', more)));
+    await runPod(
+      testPod(
+        name,
+        { priority: name === 'important' ? 10 : 0, ...(name === 'polite' && { preemptionPolicy: 'Never' }) },
+        asks('100m', more),
+      ),
+    );
     kubelet.client.mutate(Pod, `default/${name}`, ({ spec }) =>
       Object.assign(spec.containers[0] ?? {}, asks('3', more)),
     );
     await eventually(`${name} is deferred`, () => isDeferred(name));
   }
-  const order = ['large', 'important', 'guaranteed', 'older', 'newer'];
+  const order = ['large', 'important', 'guaranteed', 'older', 'newer', 'polite'];
   while (order.length > 1) {
     const gone = order.shift() ?? '';
     await kubelet.client.delete(Pod, { namespace: 'default', name: gone });
@@ -453,4 +459,92 @@ test("a crash loop and a missing ConfigMap are logged with upstream's message", 
     /^Error syncing pod, skipping: failed to "StartContainer" for "app" with CreateContainerConfigError: .*missing/,
   ])
     await eventually(String(pattern), () => lines.some((line) => pattern.test(line)));
+});
+
+test("a container's status shows its stop signal, unless the feature gate is off", async () => {
+  for (const [gates, expected] of [
+    [['ContainerStopSignals=false'], undefined],
+    [[], 'SIGUSR1'],
+  ] as const) {
+    kubelet = await startTestKubelet({ flags: { 'feature-gates': gates } });
+    const { status } = await runPod(testPod('p', {}, { lifecycle: { stopSignal: 'SIGUSR1' } }));
+    assert.equal(status?.containerStatuses?.[0]?.stopSignal, expected);
+    if (expected === undefined) await kubelet.stop();
+  }
+});
+
+test("default sysctls yield to the pod's own, and are not set in the node's namespaces", async (t) => {
+  const defaults = ['net/ipv4/tcp_notsent_lowat=1', 'kernel.shmmax=2', 'user.max_net_namespaces=3'];
+  kubelet = await startTestKubelet({ flags: { 'default-pod-sysctls': defaults } });
+  const sandboxes = t.mock.method(kubelet.runtime, 'runPodSandbox');
+  const sysctls = [{ name: 'net.ipv4.tcp_notsent_lowat', value: '9' }];
+  await runPod(testPod('own', { securityContext: { sysctls } }));
+  await runPod(testPod('ipc', { hostIPC: true }));
+  await runPod(testPod('network', { hostNetwork: true }));
+  assert.deepEqual(
+    sandboxes.mock.calls.map((call) => call.arguments[0].sysctls),
+    [
+      { 'net.ipv4.tcp_notsent_lowat': '9', 'kernel.shmmax': '2' },
+      { 'net.ipv4.tcp_notsent_lowat': '1' },
+      { 'kernel.shmmax': '2' },
+    ],
+  );
+  assert.throws(() => parseDefaultSysctls(['vm.swappiness=1']), /not known to be namespaced/);
+  assert.throws(() => parseDefaultSysctls(['net.a=1', 'net/a=2']), /duplicate/);
+  assert.throws(() => parseDefaultSysctls(['net.a']), /not a valid sysctl/);
+});
+
+test('a memory-backed volume is resized together with its pod, and waits if the pod has to', async (t) => {
+  kubelet = await startTestKubelet();
+  const volumes = (sizeLimit: string) => [{ name: 'cache', emptyDir: { medium: 'Memory', sizeLimit } }];
+  await runPod(testPod('other', {}, { resources: { requests: { cpu: '2' } } }));
+  await runPod(testPod('p', { volumes: volumes('1Mi') }));
+  const sizes: unknown[] = ['1Mi'];
+  t.mock.method(kubelet.kubelet.volumes, 'resizes', async ({ spec }: Pod) => {
+    const size = spec.volumes?.[0]?.emptyDir?.sizeLimit ?? sizes.at(-1);
+    return size === sizes.at(-1) ? [] : [{ shrinks: false, apply: async () => sizes.push(size) }];
+  });
+
+  resize('p', '3');
+  kubelet.client.mutate(Pod, 'default/p', ({ spec }) => Object.assign(spec, { volumes: volumes('2Mi') }));
+  await eventually('it is deferred', () =>
+    getCondition(podNamed('p')?.status?.conditions, 'PodResizePending'),
+  );
+  kubelet.client.mutate(Pod, 'default/p', ({ spec }) => {
+    Object.assign(spec, { volumes: volumes('3Mi') });
+    delete spec.containers[0]?.resources;
+  });
+  await eventually('the resize is complete', () =>
+    kubelet.client.objects(Event).some(({ message }) => /completed: .*"volumes":.*3Mi/.test(message ?? '')),
+  );
+  assert.deepEqual(sizes, ['1Mi', '3Mi']);
+});
+
+test("the scheduler's evaluation of a resize is removed when the shortage changes or ends", async () => {
+  kubelet = await startTestKubelet();
+  const asks = (cpu: string) => ({ resources: { requests: { cpu }, limits: { cpu } } });
+  await runPod(testPod('other', {}, asks('2')));
+  await runPod(testPod('p', {}, asks('1')));
+  const condition = (type: string) => getCondition(podNamed('p')?.status?.conditions, type);
+  const type = 'SchedulerEvaluationCompleted';
+  const evaluate = async (cpu: string) => {
+    kubelet.client.mutate(Pod, 'default/p', ({ metadata, status }) => {
+      status?.conditions?.push({ type, status: 'True', reason: 'DeferredPodResize' });
+      metadata.labels = { cpu };
+    });
+    await eventually(
+      'the kubelet has seen it',
+      () => kubelet.kubelet.pods.pods().at(-1)?.metadata.labels?.['cpu'] === cpu,
+    );
+    assert.ok(condition(type));
+    resize('p', cpu);
+    await eventually('it is removed', () => condition(type) === undefined);
+  };
+
+  resize('p', '3');
+  await eventually('it is deferred', () => condition('PodResizePending'));
+  await evaluate('3500m');
+  assert.match(condition('PodResizePending')?.message ?? '', /requested: 3500/);
+  await evaluate('2');
+  assert.equal(condition('PodResizePending'), undefined);
 });

@@ -13,14 +13,14 @@ import type { Refusal } from '../core/admission.ts';
 import type { WaitingReason } from '../core/container-status.ts';
 import { hostPortsOf } from '../core/node-network.ts';
 import { mergeConditions } from '../core/pod-conditions.ts';
-import { podStatus, type PodStatusInput } from '../core/pod-status.ts';
+import { type PodStatusInput, podStatus } from '../core/pod-status.ts';
 import {
   type Allocation,
   allocationOf,
   isResized,
   type ResizeProblem,
-  requestedAllocation,
   type Resources,
+  requestedAllocation,
   withAllocation,
 } from '../core/resize.ts';
 import { handlerFeatures } from '../core/runtime-features.ts';
@@ -54,6 +54,8 @@ export class PodState {
   resizeProblem: ResizeProblem | undefined;
   /** When the pod's pending resize was first deferred, on the monotonic clock. */
   deferredAtMs: number | undefined;
+  /** When the scheduler's evaluation of the deferred resize was first seen, and the node's shortage then. */
+  evaluation: { readonly seenAtMs: number; readonly shortage: string } | undefined;
   /**
    * Set while containers are being changed to the allocated resources, with the last error if there was one.
    */
@@ -215,6 +217,7 @@ export class PodState {
       scheme: this.#deps.runtime.scheme,
       hasRecursiveReadOnly: handlerFeatures(runtimeFeatures(this.#deps), this.runtimeHandler)
         .recursiveReadOnly,
+      hasStopSignals: facts.gates.enabled('ContainerStopSignals'),
       isFinished,
       failure: this.failure,
       replaced: this.replaced,

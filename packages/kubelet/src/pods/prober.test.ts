@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Metrics, silentLogger } from '@kubelab/component-base';
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { FakeClock } from '@kubelab/component-base/testing';
 import type { ContainerRecord, ExecResult } from '../core/runtime.ts';
 import type { ContainerSpec, PodObject } from '../core/types.ts';
@@ -48,6 +49,7 @@ function setUp(container: Omit<ContainerSpec, 'name'>, wasReady = false) {
     clock,
     log: silentLogger,
     hostIp: '192.0.2.1',
+    gates: new FeatureGates(),
     workers: {
       onProbeResult: () => {
         changes++;

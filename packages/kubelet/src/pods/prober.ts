@@ -1,5 +1,6 @@
 import { Origin } from '@kubelab/client';
 import { counter, logFailure, type Timer } from '@kubelab/component-base';
+import type { FeatureGates } from '@kubelab/component-base/feature-gates';
 import type { KubeletContext } from '../context.ts';
 import type { ProbeResults } from '../core/plan-pod.ts';
 import type { PodWorkerRegistry } from '../core/pod-worker-registry.ts';
@@ -75,6 +76,7 @@ const PROBES = counter(
 export interface ProberOptions
   extends Pick<KubeletContext, 'runtime' | 'clock' | 'log' | 'event' | 'metrics'> {
   readonly hostIp: string;
+  readonly gates: FeatureGates;
   /** Used to trigger another pass for a pod when one of its probe results changes. */
   readonly workers: Pick<PodWorkerRegistry, 'onProbeResult'>;
 }
@@ -224,12 +226,12 @@ export class Prober implements ProbeResults {
   async #probe(probed: Probed, verdict: Verdict): Promise<boolean> {
     const { id, pod, container, podIp } = probed;
     const { kind, spec } = verdict;
-    const { runtime, clock } = this.#options;
+    const { runtime, clock, gates } = this.#options;
     const startMs = clock.now();
     if (probed.isTerminating === true && kind !== 'readiness') return false; // PROBE-2
     if (kind !== 'startup' && this.startup(id) !== 'passed') return true; // PROBE-1
     if (Math.max(0, startMs - probed.startedAtMs) < (spec.initialDelaySeconds ?? 0) * 1000) return true;
-    const target = { runtime, clock, containerId: id, container, podIp };
+    const target = { runtime, clock, gates, containerId: id, container, podIp };
     const run = () => runProbe(spec, target, (spec.timeoutSeconds ?? 1) * 1000);
     const ageMs = startMs - probed.startedAtMs;
     let outcome = runtime.isHollow ? hollowProbe(pod, container.name, kind, ageMs) : await run();

@@ -1,27 +1,34 @@
+import { featuresToResize } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
+import { featureRefusal } from '../core/declared-features.ts';
 import { podCgroupSettings } from '../core/pod-cgroup.ts';
+import { isResizeEvaluation } from '../core/pod-conditions.ts';
 import {
   afterEarlierResizes,
   isLower,
   isResized,
+  type ResourceChange,
   requestedAllocation,
   resizeMessage,
   resizeProblem,
-  type ResourceChange,
   resourceChange,
 } from '../core/resize.ts';
 import { containerResources, limitOf } from '../core/resources.ts';
 import type { ContainerRecord } from '../core/runtime.ts';
-import { type ContainerSpec, newestByName, podContainers, type PodSnapshot } from '../core/types.ts';
+import { type ContainerSpec, newestByName, type PodSnapshot, podContainers } from '../core/types.ts';
+import type { VolumeResize } from '../volumes/memory-volumes.ts';
 import { killContainer, type PassContext } from './carry-out.ts';
 
 /** The retry interval for a deferred resize, which may fit once other pods have terminated. */
 const RETRY_MS = 5_000;
+/** How long the scheduler's evaluation of a deferred resize is valid, if nothing changes on the node. */
+const EVALUATION_MS = 3 * 60_000;
 /** The key under which retries are scheduled for resizing running containers. */
 const RESIZE = 'resize';
 
 /** Accepts or rejects the pod's requested resources. */
-export function decideResize({ deps, podState, waker }: PassContext): void {
+export function decideResize(context: PassContext): void {
+  const { deps, podState, waker } = context;
   const wanted = podState.wantedResize;
   if (wanted === undefined) {
     podState.resizeProblem = undefined;
@@ -30,11 +37,13 @@ export function decideResize({ deps, podState, waker }: PassContext): void {
   }
   const own = { pod: podState.pod, pendingResize: { wanted, deferredAtMs: podState.deferredAtMs } };
   const others = afterEarlierResizes(own, deps.workers.competingWith(wanted), deps.facts.allocatable);
-  const [pinned] = deps.parts.flatMap((part) => part.resizeProblem?.(wanted) ?? []);
+  const infeasible =
+    featureRefusal(featuresToResize(wanted.spec, podState.pod.spec), deps.facts.declaredFeatures)?.message ??
+    deps.parts.flatMap((part) => part.resizeProblem?.(wanted, podState.pod) ?? [])[0];
   const problem =
-    pinned === undefined
+    infeasible === undefined
       ? resizeProblem(wanted, others, deps.facts.allocatable)
-      : ({ reason: 'Infeasible', message: pinned } as const);
+      : ({ reason: 'Infeasible', message: infeasible } as const);
   if (problem !== undefined && problem.reason !== podState.resizeProblem?.reason) {
     deps.event(
       wanted,
@@ -46,6 +55,7 @@ export function decideResize({ deps, podState, waker }: PassContext): void {
   podState.resizeProblem = problem;
   podState.deferredAtMs =
     problem?.reason === 'Deferred' ? (podState.deferredAtMs ?? deps.clock.monotonic()) : undefined;
+  renewEvaluation(context);
   if (problem !== undefined) {
     waker.after(RETRY_MS);
     return;
@@ -55,6 +65,26 @@ export function decideResize({ deps, podState, waker }: PassContext): void {
   // Clear the error and retry delay of any earlier resize.
   podState.resizing = undefined;
   waker.succeeded(RESIZE);
+}
+
+/**
+ * Asks the scheduler to evaluate a deferred resize again, if the node's shortage has changed since the last
+ * evaluation. Another pod may have taken the room that the scheduler made.
+ */
+function renewEvaluation({ deps: { clock, statuses }, podState }: PassContext): void {
+  const { pod, resizeProblem: problem } = podState;
+  if (problem?.reason !== 'Deferred' || pod.status?.conditions?.some(isResizeEvaluation) !== true) {
+    podState.evaluation = undefined;
+    return;
+  }
+
+  const { seenAtMs, shortage } = (podState.evaluation ??= {
+    seenAtMs: clock.monotonic(),
+    shortage: problem.message,
+  });
+  if (shortage === problem.message && clock.monotonic() - seenAtMs < EVALUATION_MS) return;
+  podState.evaluation = undefined;
+  statuses.dropEvaluation(pod.metadata.uid);
 }
 
 interface Change extends ResourceChange {
@@ -80,7 +110,9 @@ export async function resizeContainers(context: PassContext, snapshot: PodSnapsh
     const change = resourceChange(spec, record, wanted, podState.applied.get(spec.name));
     return change === undefined ? [] : [{ spec, record, ...change }];
   });
-  if (changes.length === 0 && !isResized(pod, requestedAllocation(podState.appliedPod))) {
+  const resizesVolumes = deps.facts.gates.enabled('InPlacePodVerticalScalingMemoryBackedVolumes');
+  const volumes = resizesVolumes ? await deps.volumes.resizes(pod) : [];
+  if (changes.length + volumes.length === 0 && !isResized(pod, requestedAllocation(podState.appliedPod))) {
     podState.resizing = undefined;
     return false;
   }
@@ -94,7 +126,7 @@ export async function resizeContainers(context: PassContext, snapshot: PodSnapsh
   const restarts = changes.filter(({ needsRestart }) => needsRestart);
   for (const { record, spec } of restarts)
     await killContainer(context, { record, spec, reason: 'resized' }, snapshot);
-  if (restarts.length === 0 && !(await resizeInPlace(context, changes))) {
+  if (restarts.length === 0 && !(await resizeInPlace(context, changes, volumes))) {
     podState.reportStatus(snapshot);
     return false;
   }
@@ -105,7 +137,11 @@ export async function resizeContainers(context: PassContext, snapshot: PodSnapsh
 /**
  * Resizes containers without restarting them. Returns false if that fails, in which case it is retried later.
  */
-async function resizeInPlace(context: PassContext, changes: readonly Change[]): Promise<boolean> {
+async function resizeInPlace(
+  context: PassContext,
+  changes: readonly Change[],
+  volumes: readonly VolumeResize[],
+): Promise<boolean> {
   const { deps, podState, waker } = context;
   const { pod } = podState;
   const update = async () => {
@@ -117,7 +153,10 @@ async function resizeInPlace(context: PassContext, changes: readonly Change[]): 
   };
   try {
     await checkMemoryUsage(context, changes);
+    // A volume must not be larger than the pod's memory limit at any time.
+    for (const { apply } of volumes.filter(({ shrinks }) => shrinks)) await apply();
     await (deps.cgroups === undefined ? update() : deps.cgroups.resize(podState.appliedPod, pod, update));
+    for (const { apply } of volumes.filter(({ shrinks }) => !shrinks)) await apply();
   } catch (error) {
     podState.resizing = { error: errorMessage(error) };
     deps.event(pod, 'Warning', 'ResizeError', resizeMessage('error', pod, errorMessage(error)));

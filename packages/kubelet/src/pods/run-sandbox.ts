@@ -3,8 +3,8 @@ import { portMappingsOf } from '../core/node-network.ts';
 import { namespaceOptions } from '../core/resources.ts';
 import type { ContainerRecord, NamespaceOptions, PodSandboxConfig } from '../core/runtime.ts';
 import { userNamespaceProblem } from '../core/runtime-features.ts';
-import { sysctlName } from '../core/sysctls.ts';
-import { newestByName, type PodObject, podIdentity, type PodSnapshot } from '../core/types.ts';
+import { podSysctls } from '../core/sysctls.ts';
+import { newestByName, type PodObject, type PodSnapshot, podIdentity } from '../core/types.ts';
 import { type PodDeps, runtimeFeatures } from './deps.ts';
 
 /**
@@ -85,7 +85,6 @@ function sandboxConfig(
   runtimeHandler: string | undefined,
 ): Omit<PodSandboxConfig, 'namespaces'> {
   const { 'cluster-dns': clusterDns, 'cluster-domain': clusterDomain } = flags;
-  const sysctls = pod.spec.securityContext?.sysctls ?? [];
   const { hostnameOverride } = pod.spec;
   // `hostnameOverride` replaces both the host name and the subdomain, but only inside the pod: DNS records do
   // not change.
@@ -119,7 +118,7 @@ function sandboxConfig(
     hostAliases: (pod.spec.hostAliases ?? []).map(({ ip, hostnames = [] }) => ({ ip, hostnames })),
     ...(usesCniPlugin ? { portMappings: portMappingsOf(pod) } : {}),
     hasPrivileged: hasPrivileged(pod),
-    sysctls: Object.fromEntries(sysctls.map(({ name, value }) => [sysctlName(name), value])),
+    sysctls: podSysctls(pod, facts.defaultSysctls),
   };
 }
 

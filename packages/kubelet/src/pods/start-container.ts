@@ -192,6 +192,7 @@ async function containerConfig(deps: PodDeps, input: StartInput): Promise<Contai
       stdin: spec.stdin ?? false,
       stdinOnce: spec.stdinOnce ?? false,
       tty: spec.tty ?? false,
+      stopSignal: facts.gates.enabled('ContainerStopSignals') ? spec.lifecycle?.stopSignal : undefined,
       namespaces: await podNamespaces(deps, pod, input.runtimeHandler),
       runtimeHandler: input.runtimeHandler,
       targetContainerId: targetOf(input),

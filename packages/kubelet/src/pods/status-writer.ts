@@ -1,7 +1,7 @@
 import { getCondition, isStatus, Pod, semanticEqual } from '@kubelab/api';
 import { counter, logFailure } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
-import { isOwnCondition, mergeConditions } from '../core/pod-conditions.ts';
+import { isOwnCondition, isResizeEvaluation, mergeConditions } from '../core/pod-conditions.ts';
 import { versionOf } from '../core/pod-version.ts';
 import { newTerminations } from '../core/terminations.ts';
 import type { PodObject, PodStatus } from '../core/types.ts';
@@ -15,6 +15,8 @@ interface Pending {
   accepted: PodObject | undefined;
   /** An unsent status that shows a container's exit. It is written even if a newer status exists. */
   exit?: PodStatus | undefined;
+  /** True if the next write removes the scheduler's evaluation, although the resize is still deferred. */
+  dropsEvaluation?: boolean;
   isWriting: boolean;
   running: Promise<void>;
 }
@@ -98,6 +100,12 @@ export class StatusWriter {
     if (entry !== undefined) entry.written = undefined;
   }
 
+  /** Makes the next write remove the scheduler's evaluation of the pod's resize. */
+  dropEvaluation(uid: string): void {
+    const entry = this.#pending.get(uid);
+    if (entry !== undefined) entry.dropsEvaluation = true;
+  }
+
   forget(uid: string): void {
     this.#pending.delete(uid);
   }
@@ -113,6 +121,11 @@ export class StatusWriter {
       entry.exit = undefined;
       const text = JSON.stringify(status);
       if (isOverruled(entry.pod, status, entry.accepted)) entry.written = undefined; // STATUS-4
+      const keepsEvaluation = isDeferred(status) && entry.dropsEvaluation !== true;
+      if (!keepsEvaluation && newer(entry.pod, entry.accepted).status?.conditions?.some(isResizeEvaluation))
+        entry.written = undefined;
+      entry.dropsEvaluation = false;
+
       if (text === entry.written && status === entry.status) {
         entry.isWriting = false; // reset synchronously, so that the next status starts a new write
         return;
@@ -120,7 +133,7 @@ export class StatusWriter {
       const target = this.#target(entry.pod);
       if (target === undefined) return; // a static pod's status is only written once its mirror pod exists
       try {
-        entry.accepted = await this.#replace(newer(target, entry.accepted), status);
+        entry.accepted = await this.#replace(newer(target, entry.accepted), status, keepsEvaluation);
         entry.written = text;
       } catch (error) {
         if (isStatus(error, 'NotFound', 'Conflict')) {
@@ -137,9 +150,9 @@ export class StatusWriter {
   }
 
   /** Patches the status, based on the cached pod. After a conflict, fetches the pod again. */
-  async #replace(known: PodObject, status: PodStatus): Promise<Pod> {
+  async #replace(known: PodObject, status: PodStatus, keepsEvaluation: boolean): Promise<Pod> {
     try {
-      return await this.#patch(known, status);
+      return await this.#patch(known, status, keepsEvaluation);
     } catch (error) {
       if (!isStatus(error, 'Conflict')) throw error;
       const { name, namespace, uid, resourceVersion } = known.metadata;
@@ -149,16 +162,18 @@ export class StatusWriter {
         throw isStatus(refusal, 'Forbidden') ? error : refusal;
       });
       if (current.metadata.uid !== uid || current.metadata.resourceVersion === resourceVersion) throw error;
-      return this.#replace(current, status);
+      return this.#replace(current, status, keepsEvaluation);
     }
   }
 
-  async #patch(pod: PodObject, status: PodStatus): Promise<Pod> {
+  async #patch(pod: PodObject, status: PodStatus, keepsEvaluation: boolean): Promise<Pod> {
     const { name, namespace, uid, resourceVersion } = pod.metadata;
     // A merge patch replaces the whole list of conditions, including those that other clients have set. The
     // patch therefore includes the resourceVersion, so that it fails if the pod has changed since its
     // conditions were read.
-    const conditions = mergeConditions(status.conditions, pod.status?.conditions);
+    const conditions = mergeConditions(status.conditions, pod.status?.conditions).filter(
+      (condition) => keepsEvaluation || !isResizeEvaluation(condition),
+    );
     const cleared = Object.fromEntries(CLEARABLE.map((field) => [field, status[field] ?? null]));
     return this.#deps.client.patch(
       Pod,
@@ -176,6 +191,10 @@ export class StatusWriter {
  */
 function newer(pod: PodObject, accepted: PodObject | undefined): PodObject {
   return accepted?.metadata.uid === pod.metadata.uid && versionOf(accepted) > versionOf(pod) ? accepted : pod;
+}
+
+function isDeferred({ conditions }: PodStatus): boolean {
+  return getCondition(conditions, 'PodResizePending')?.reason === 'Deferred';
 }
 
 /** Reports whether another client has changed one of the kubelet's conditions since the last write. */

@@ -5,6 +5,7 @@
  * In Kubernetes: `PreInitRuntimeService` in pkg/kubelet/kubelet.go. It only supports CRI, so Docker needs the
  * adapter cri-dockerd there.
  */
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import type { KubeletContext } from '../context.ts';
 import type { Runtime } from '../core/runtime.ts';
@@ -30,7 +31,8 @@ export async function createRuntime({ flags, nodeName, clock, podCidr }: Runtime
     // placed directly in the root cgroup.
     const cgroupParent = flags['cgroup-root'] === '/' ? undefined : flags['cgroup-root'];
     const folders = { logRoot: flags['pod-logs-dir'], stateDir: flags['root-dir'] };
-    return criRuntime({ ...folders, endpoint, nodeName, clock, cgroupParent });
+    const streamsLists = new FeatureGates(flags['feature-gates']).enabled('CRIListStreaming');
+    return criRuntime({ ...folders, endpoint, nodeName, clock, cgroupParent, streamsLists });
   }
   const { dockerRuntime } = await import('./docker/docker-runtime.ts');
   const families = () => splitList(podCidr() ?? '0.0.0.0/0').map(ipFamilyOf);

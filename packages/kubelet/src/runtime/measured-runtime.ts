@@ -53,7 +53,7 @@ export function measuringCalls(runtime: Runtime, metrics: Metrics, clock: Clock)
         const ended = (isFailed: boolean) => {
           metrics.add(CALLS, labels);
           metrics.observe(DURATION, labels, (clock.monotonic() - startMs) / 1000);
-          if (isFailed) metrics.add(ERRORS, labels);
+          metrics.add(ERRORS, labels, Number(isFailed));
         };
         call.then(
           () => ended(false),

@@ -51,6 +51,7 @@ const SYSTEM = {
   osImage: 'Test',
   os: 'linux',
   arch: 'amd64',
+  isInUserNamespace: false,
 };
 const ARGV =
   `--kubeconfig=unused --client-ca-file=unused --node-ip=192.0.2.1 --cluster-dns=10.96.0.10 --manage-network=false

@@ -51,7 +51,7 @@ export class PodMounts {
   }
 }
 
-async function isMounted(folder: string): Promise<boolean> {
+export async function isMounted(folder: string): Promise<boolean> {
   // Only the parent is resolved, because any access to the mount hangs if its NFS server is down.
   const parent = await realpath(dirname(folder)).catch(ifMissing);
   if (parent === undefined) return false;

@@ -2,12 +2,11 @@ import { mkdirSync } from 'node:fs';
 import { mkdir, stat, writeFile } from 'node:fs/promises';
 import { dirname, join, relative, resolve } from 'node:path';
 import type { Readable } from 'node:stream';
-import { bytesOf, claimNameOf, isPodTerminal, podLimits } from '@kubelab/api';
+import { claimNameOf, isMemoryEmptyDir, isPodTerminal } from '@kubelab/api';
 import { type Clock, errorMessage, type Metrics } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
-import type { FieldContext } from '../core/field-ref.ts';
 import type { DeviceMapping, Mount } from '../core/runtime.ts';
 import type { ContainerSpec, NodeObject, PodObject, VolumeSpec } from '../core/types.ts';
 import { containersUsing, usedVolumes } from '../core/used-volumes.ts';
@@ -23,6 +22,7 @@ import { contains, setUpHostPath } from './host-path.ts';
 import { unpackImage } from './image-volume.ts';
 import { cleanFolders } from './lab-volumes.ts';
 import { LocalDevices } from './local-devices.ts';
+import { memorySize, type VolumeResize, volumeResize } from './memory-volumes.ts';
 import { mountShare, NfsVolumes } from './nfs-volumes.ts';
 import { ownersOf, setFolderMode } from './ownership.ts';
 import type { PathWarner } from './path-warnings.ts';
@@ -139,6 +139,16 @@ export class VolumeManager {
     await state.refreshing;
     state.refreshing = undefined;
     await Promise.all(updates);
+  }
+
+  /** Returns the changes that bring the pod's mounted memory-backed volumes to their current sizes. */
+  async resizes(pod: PodObject): Promise<VolumeResize[]> {
+    const volumes = this.#options.hasOwnMounts === true ? usedVolumes(pod).filter(isMemoryEmptyDir) : [];
+    const resizes = volumes.map((volume) => {
+      const bytes = memorySize(this.#options.sources.fields(pod), volume.emptyDir?.sizeLimit);
+      return volumeResize(this.#folderOf(pod, volume), bytes);
+    });
+    return (await Promise.all(resizes)).flatMap((resize) => resize ?? []);
   }
 
   #stateOf(uid: string): PodVolumes {
@@ -520,18 +530,4 @@ function isAlwaysReadOnly(pod: PodObject, name: string): boolean {
   const source = csi ?? nfs;
   if (source !== undefined) return source.readOnly === true;
   return emptyDir === undefined && hostPath === undefined && ephemeral === undefined;
-}
-
-/**
- * Returns the size of a memory-backed volume: the smallest of `sizeLimit`, the pod's limit and the node's
- * memory.
- */
-function memorySize(
-  { pod, allocatable }: FieldContext,
-  sizeLimit: string | number | undefined,
-): number | undefined {
-  const limits = [bytesOf(sizeLimit ?? 0), podLimits(pod)['memory'] ?? 0, allocatable.memoryBytes].filter(
-    (bytes) => bytes > 0,
-  );
-  return limits.length === 0 ? undefined : Math.min(...limits);
 }

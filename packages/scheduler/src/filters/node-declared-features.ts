@@ -1,3 +1,4 @@
+import { featuresToRun } from '@kubelab/api';
 import { type FilterPlugin, unresolvable } from '../core/framework.ts';
 
 /** Rejects nodes whose `status.declaredFeatures` lacks a recent kubelet feature that the pod uses. */
@@ -6,12 +7,10 @@ export const nodeDeclaredFeatures: FilterPlugin = {
   wakesOn: ['NodeAdd', 'NodeDeclaredFeature'],
   isNodeLocal: true,
   filter({ pod: { spec } }) {
-    const restartsAll = [...(spec.initContainers ?? []), ...spec.containers].some(({ restartPolicyRules }) =>
-      restartPolicyRules?.some(({ action }) => action === 'RestartAllContainers'),
-    );
-    if (!restartsAll) return undefined;
+    const needed = featuresToRun(spec);
+    if (needed.length === 0) return undefined;
     return ({ node }) =>
-      node.status?.declaredFeatures?.includes('RestartAllContainersOnContainerExits') === true
+      needed.every((name) => node.status?.declaredFeatures?.includes(name))
         ? undefined
         : unresolvable("node(s) didn't match Pod's required features");
   },

@@ -67,7 +67,8 @@ test('a pod gets exclusive CPUs, and running containers are moved off them', asy
     ],
   );
   assert.equal((await manager.topology.admit(pod('b', '2')))?.reason, 'SMTAlignmentError');
-  assert.match(manager.part.resizeProblem?.(pod('a', '2')) ?? '', /infeasible/);
+  assert.match(manager.part.resizeProblem?.(pod('a', '4'), pod('a', '2')) ?? '', /infeasible/);
+  assert.equal(manager.part.resizeProblem?.(pod('a', '2000m'), pod('a', '2')), undefined);
 
   const restarted = await start();
   assert.deepEqual(await restarted.placeOf('a'), { cpusetCpus: '1-2' });

@@ -4,8 +4,9 @@ import { cpuMillis, podQosClass } from '@kubelab/api';
 import { errorMessage } from '@kubelab/component-base';
 import { sorted } from '../../core/cpu-set.ts';
 import type { PodWorkerRegistry } from '../../core/pod-worker-registry.ts';
+import { exclusiveResizeProblem } from '../../core/resize.ts';
 import { RuntimeError } from '../../core/runtime.ts';
-import { type ContainerSpec, type PodContainer, podContainers, type PodObject } from '../../core/types.ts';
+import { type ContainerSpec, type PodContainer, type PodObject, podContainers } from '../../core/types.ts';
 import { every } from '../../loops.ts';
 import type { NodeFacts } from '../../machine/node-facts.ts';
 import type { OptionalPart, PartContext } from '../part.ts';
@@ -89,10 +90,7 @@ function cpuManager(
     assignableCpus: sorted(assignments.assignable),
     cpusOf: (podUid, container) => sorted(assignments.cpusOf(podUid, container) ?? []),
     grant: (pod, { name }) => ({ cpuset: { cpusetCpus: cpusetOf(pod.metadata.uid, name) } }),
-    resizeProblem: (pod) =>
-      podQosClass(pod) === 'Guaranteed'
-        ? 'Resize is infeasible for Guaranteed Pods alongside CPU Manager static policy'
-        : undefined,
+    resizeProblem: (wanted, allocated) => exclusiveResizeProblem(wanted, allocated, 'CPU'),
     async run(signal) {
       await every({ clock, log }, flags['cpu-manager-reconcile-period'], signal, async () => {
         for (const podUid of topology.endedPods()) await topology.release(podUid);

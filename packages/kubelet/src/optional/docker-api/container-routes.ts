@@ -1,5 +1,5 @@
-import { constants } from 'node:os';
 import { harmless } from '@kubelab/component-base/errors';
+import { signalNumber as numberOfSignal } from '../../core/signals.ts';
 import { HttpError } from '../../http-error.ts';
 import type { Container } from './container.ts';
 import { CONTAINER_FILTERS, inspectedContainer, isWanted, listedContainer } from './container-views.ts';
@@ -146,8 +146,7 @@ function placeOf({ name }: Container): string {
 
 /** Parses a signal such as `HUP`, `SIGHUP` or `1`, and returns its number. */
 export function signalNumber(text: string): number {
-  const name = `SIG${text.toUpperCase().replace(/^SIG/, '')}`;
-  const number = /^\d+$/.test(text) ? Number(text) : constants.signals[name as NodeJS.Signals];
+  const number = /^\d+$/.test(text) ? Number(text) : numberOfSignal(text);
   if (number === undefined || number < 1 || number > 64) throw new HttpError(400, `Invalid signal: ${text}`);
   return number;
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { bytesOf, podQosClass, resourceAmounts } from '@kubelab/api';
 import { formatCpuSet } from '../../core/cpu-set.ts';
 import { parseReserved } from '../../core/node-status.ts';
+import { exclusiveResizeProblem } from '../../core/resize.ts';
 import type { PodContainer, PodObject } from '../../core/types.ts';
 import { choiceOf } from '../../flags.ts';
 import type { NodeFacts } from '../../machine/node-facts.ts';
@@ -57,10 +58,7 @@ export async function createPart({
       const nodes = assignments.nodesOf(pod.metadata.uid, name);
       return nodes === undefined ? {} : { cpuset: { cpusetMems: formatCpuSet(nodes) } };
     },
-    resizeProblem: (pod) =>
-      podQosClass(pod) === 'Guaranteed'
-        ? 'Resize is infeasible for Guaranteed Pods alongside Memory Manager static policy'
-        : undefined,
+    resizeProblem: (wanted, allocated) => exclusiveResizeProblem(wanted, allocated, 'memory'),
   };
 }
 

@@ -4,6 +4,13 @@ import { Channel } from '@kubelab/rpc/client';
 import { ignoreNotFound, RuntimeError } from '../../core/runtime.ts';
 import type { ContainerStatus, PodSandboxStatus } from './messages.ts';
 
+/** The two calls for each list. The streaming one has no limit on the size of the list. */
+const LISTS = {
+  sandboxes: { streaming: 'StreamPodSandboxes', unary: 'ListPodSandbox', field: 'items' },
+  containers: { streaming: 'StreamContainers', unary: 'ListContainers', field: 'containers' },
+  images: { streaming: 'StreamImages', unary: 'ListImages', field: 'images' },
+} as const;
+
 /** Calls the two services of a CRI runtime. Errors are `RuntimeError`s. */
 export class CriClient {
   readonly channel: Channel;
@@ -11,15 +18,36 @@ export class CriClient {
   runtimeName: string | undefined;
   readonly #runtime = loadProto('cri').service('runtime.v1.RuntimeService');
   readonly #images = loadProto('cri').service('runtime.v1.ImageService');
+  /** Becomes false when the runtime turns out to lack the streaming calls. */
+  #streamsLists: boolean;
 
   /** `endpoint` is a URL such as `unix:///run/containerd/containerd.sock`. */
-  constructor(endpoint: string) {
+  constructor(endpoint: string, streamsLists = false) {
+    this.#streamsLists = streamsLists;
     // Disable keepalive pings, because containerd disconnects clients that ping often.
     this.channel = new Channel(endpoint, { keepaliveTimeMs: 0 });
   }
 
   call<T>(rpc: string, request: object): Promise<T> {
     return withReason(this.channel.unary<T>(this.#runtime, rpc, request), rpc);
+  }
+
+  async list<T>(what: keyof typeof LISTS, request: object): Promise<T[]> {
+    const { streaming, unary, field } = LISTS[what];
+    type Page = Record<typeof field, T[]>;
+    const service = what === 'images' ? this.#images : this.#runtime;
+    if (!this.#streamsLists)
+      return (await withReason(this.channel.unary<Page>(service, unary, request)))[field];
+
+    try {
+      const stream = this.channel.serverStream<Page>(service, streaming, request);
+      return (await Array.fromAsync<Page>(stream)).flatMap((page) => page[field]);
+    } catch (error) {
+      if (!(error instanceof RpcError && error.code === StatusCode.UNIMPLEMENTED))
+        throw runtimeError(error, streaming);
+      this.#streamsLists = false;
+      return this.list(what, request);
+    }
   }
 
   /** `containerd://1.7.24` */

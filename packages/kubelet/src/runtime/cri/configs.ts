@@ -10,6 +10,7 @@ import {
   type NamespaceOptions,
   type PodSandboxConfig,
 } from '../../core/runtime.ts';
+import { CRI_SIGNALS } from '../../core/signals.ts';
 import { protectedPaths } from '../protected-paths.ts';
 import { GROUPS_POLICY, NAMESPACE_MODE, PROFILE_TYPE, PROPAGATION, PROTOCOL } from './messages.ts';
 
@@ -104,12 +105,14 @@ export function containerMessage(config: ContainerConfig, nodeName: string) {
       'io.kubernetes.container.hash': config.hash,
       'io.kubernetes.container.restartCount': String(attempt),
       ...(config.tty ? { [TERMINAL_ANNOTATION]: 'true' } : {}),
+      ...(config.stopSignal === undefined ? {} : { [STOP_SIGNAL_ANNOTATION]: config.stopSignal }),
       [RESOURCES_ANNOTATION]: JSON.stringify(appliedOf(config.resources)),
     },
     logPath: `${name}/${attempt}.log`,
     stdin: config.stdin,
     stdinOnce: config.stdinOnce,
     tty: config.tty,
+    stopSignal: CRI_SIGNALS.indexOf(config.stopSignal),
     linux: {
       resources: {
         ...resourcesMessage(appliedOf(config.resources)),
@@ -142,6 +145,8 @@ export function containerMessage(config: ContainerConfig, nodeName: string) {
 }
 
 export const TERMINAL_ANNOTATION = 'kubelab.dev/terminal';
+/** Stores the container's stop signal, for runtimes that ignore that field. */
+export const STOP_SIGNAL_ANNOTATION = 'kubelab.dev/stop-signal';
 /** Stores the container's initial resources, because CRI does not return them before version 1.27. */
 export const RESOURCES_ANNOTATION = 'kubelab.dev/resources';
 

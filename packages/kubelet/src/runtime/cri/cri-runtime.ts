@@ -18,6 +18,7 @@ import { Inventory } from './inventory.ts';
 import { CRI_LOGS, logFiles, readLog } from './log-file.ts';
 import { CONTAINER_STATE, CONTAINERD, type Int64, type StatusResponse } from './messages.ts';
 import { engineFeatures, hasTerminal, sandboxRecord } from './records.ts';
+import { stopContainer } from './stop-container.ts';
 import { pipeSession, streamsOf } from './streams.ts';
 
 export interface CriRuntimeOptions {
@@ -30,6 +31,8 @@ export interface CriRuntimeOptions {
   /** The folder for the sandboxes' hosts files, and for image archives that are being loaded. */
   readonly stateDir: string;
   readonly cgroupParent: string | undefined;
+  /** The feature gate `CRIListStreaming`. */
+  readonly streamsLists?: boolean;
 }
 
 type Count = { readonly value: Int64 } | null;
@@ -42,7 +45,7 @@ type Context = DialectContext & { readonly options: CriRuntimeOptions };
 
 /** Runs containers with any CRI runtime; tested with containerd and CRI-O. */
 export function criRuntime(options: CriRuntimeOptions): Runtime {
-  const client = new CriClient(options.endpoint);
+  const client = new CriClient(options.endpoint, options.streamsLists);
   const inventory = new Inventory(client, options.nodeName, options.logRoot);
   const context = { options, client, inventory };
   const plain = plainCri(context);
@@ -65,6 +68,7 @@ export function criRuntime(options: CriRuntimeOptions): Runtime {
     ...streamCalls(context),
     ...statsCalls(context),
     ...dialectCalls(dialect),
+    stopContainer: async (id, seconds) => stopContainer(context, (await dialect()).signal, id, seconds),
     version: () => client.version(),
     features: async () => engineFeatures(await client.call<StatusResponse>('Status', {})),
     async networkProblem() {
@@ -164,8 +168,6 @@ function containerCalls({ options, client, inventory }: Context) {
       return id;
     },
     startContainer: (id) => client.call('StartContainer', { containerId: id }),
-    stopContainer: (id, gracePeriodSeconds) =>
-      client.callIfExists('StopContainer', { containerId: id, timeout: Math.max(0, gracePeriodSeconds) }),
     async removeContainer(id) {
       const path = await inventory
         .logPathOf(id)

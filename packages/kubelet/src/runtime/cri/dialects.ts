@@ -4,6 +4,7 @@
  */
 import { dirname } from 'node:path';
 import { type Clock, errorMessage } from '@kubelab/component-base';
+import { expecting } from '@kubelab/component-base/errors';
 import { type Runtime, RuntimeError } from '../../core/runtime.ts';
 import { PodPorts } from '../docker/port-forward.ts';
 import type { CriClient } from './client.ts';
@@ -15,7 +16,10 @@ import { type PodSandboxStatus, SANDBOX_READY } from './messages.ts';
 import { forwardPort, pipeSession, streamsOf } from './streams.ts';
 import { type ProcessSpec, Tasks } from './tasks.ts';
 
-export interface Dialect extends CriImages, Pick<Runtime, 'exec' | 'portForward' | 'subscribe' | 'close'> {}
+export interface Dialect extends CriImages, Pick<Runtime, 'exec' | 'portForward' | 'subscribe' | 'close'> {
+  /** Sends a signal to the container's first process. */
+  signal(id: string, signal: number): Promise<void>;
+}
 
 export interface DialectContext {
   readonly options: { readonly endpoint: string; readonly stateDir: string; readonly clock: Clock };
@@ -34,6 +38,11 @@ export function plainCri({ options: { clock, stateDir }, client, inventory }: Di
       const { url } = await client.call<{ url: string }>('PortForward', { podSandboxId, port: [port] });
       return forwardPort(url, port);
     },
+    signal: (id, signal) =>
+      inventory
+        .pidOf(id)
+        .then((pid) => void (pid > 0 && process.kill(pid, signal)))
+        .catch(expecting('ESRCH')),
     subscribe: (...args) => compareStates({ clock, listStates: () => inventory.listStates() }, ...args),
     close: () => undefined,
   };
@@ -74,6 +83,7 @@ export function containerd({ options, client, inventory }: DialectContext, plain
       });
     },
     portForward: (sandboxId, port) => ports.connect(sandboxId, port),
+    signal: (id, signal) => tasks.kill(id, signal),
     subscribe: (onEvent, signal) => watchEvents(events, onEvent, signal),
     close: () => ports.close(),
   };

@@ -4,10 +4,10 @@ import { harmless } from '@kubelab/component-base/errors';
 import { type Runtime, RuntimeError } from '../../core/runtime.ts';
 import { onceWithRetry } from '../../loops.ts';
 import { digestName } from '../by-digest.ts';
+import { ALIAS_PREFIX, aliasOf } from '../image-alias.ts';
 import { PAUSE_IMAGE, pauseArchive } from '../pause-archive.ts';
 import type { CriClient } from './client.ts';
 import type { Ctr } from './ctr.ts';
-import { ALIAS_PREFIX, aliasOf } from '../image-alias.ts';
 import type { Image } from './messages.ts';
 import { imageInfo } from './records.ts';
 
@@ -47,7 +47,7 @@ function commonCalls(client: CriClient) {
       return contentsOf(imageSpec?.rootfs?.diff_ids, imageSpec?.config);
     },
     async listImages() {
-      const { images } = await image<{ images: Image[] }>('ListImages', {});
+      const images = await client.list<Image>('images', {});
       return images.map((found) => ({
         ...imageInfo(found),
         isPinned: found.pinned || found.repoTags.some((tag) => tag.endsWith(PAUSE_IMAGE)),

@@ -5,8 +5,8 @@ import {
   type ContainerRecord,
   ignoreNotFound,
   type Runtime,
-  type RuntimeEvent,
   RuntimeError,
+  type RuntimeEvent,
   type StateEntry,
 } from '../../core/runtime.ts';
 import type { CriClient } from './client.ts';
@@ -32,6 +32,8 @@ export class Inventory {
   readonly updatedResources = new Map<string, AppliedResources>();
   /** The pids of containers and sandboxes, for reading their cgroup statistics. */
   readonly pids = new Map<string, number>();
+  /** The containers to which the kubelet itself has sent the stop signal. */
+  readonly signaled = new Set<string>();
   /** Records which ids are sandboxes, because CRI has separate calls for sandboxes and containers. */
   readonly #sandboxIds = new Set<string>();
   readonly #client: CriClient;
@@ -45,8 +47,8 @@ export class Inventory {
   }
 
   forget(id: string): void {
-    const { podUids, sandboxOf, hostnames, updatedResources, pids } = this;
-    for (const cache of [podUids, sandboxOf, hostnames, updatedResources, pids, this.#sandboxIds])
+    const { podUids, sandboxOf, hostnames, updatedResources, pids, signaled } = this;
+    for (const cache of [podUids, sandboxOf, hostnames, updatedResources, pids, signaled, this.#sandboxIds])
       cache.delete(id);
   }
 
@@ -127,11 +129,9 @@ export class Inventory {
   async #list(podUid?: string) {
     const ours = { [LABEL.node]: this.#nodeName };
     const filter = { labelSelector: podUid === undefined ? ours : { ...ours, [LABEL.podUid]: podUid } };
-    const [{ items }, { containers }] = await Promise.all([
-      this.#client.call<{ items: Pick<ListedContainer, 'id' | 'state' | 'labels'>[] }>('ListPodSandbox', {
-        filter,
-      }),
-      this.#client.call<{ containers: ListedContainer[] }>('ListContainers', { filter }),
+    const [items, containers] = await Promise.all([
+      this.#client.list<Pick<ListedContainer, 'id' | 'state' | 'labels'>>('sandboxes', { filter }),
+      this.#client.list<ListedContainer>('containers', { filter }),
     ]);
     for (const { id } of items) this.#sandboxIds.add(id);
     return { sandboxes: items, containers };

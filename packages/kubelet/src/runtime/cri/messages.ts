@@ -34,6 +34,8 @@ export interface ContainerStatus {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
   readonly logPath: string;
+  /** An index into `CRI_SIGNALS`. It is 0 if the runtime does not support stop signals. */
+  readonly stopSignal?: number;
   readonly user?: { readonly linux: LinuxUser | null } | null;
 }
 

@@ -7,8 +7,9 @@ import type {
   ImageInfo,
   PodSandbox,
 } from '../../core/runtime.ts';
-import { RESOURCES_ANNOTATION, TERMINAL_ANNOTATION } from './configs.ts';
+import { CRI_SIGNALS } from '../../core/signals.ts';
 import { withoutAlias } from '../image-alias.ts';
+import { RESOURCES_ANNOTATION, STOP_SIGNAL_ANNOTATION, TERMINAL_ANNOTATION } from './configs.ts';
 import {
   CONTAINER_STATE,
   type ContainerStatus,
@@ -46,6 +47,7 @@ export function containerRecord(status: ContainerStatus, sandboxId: string): Con
   const hasEnded = status.state === CONTAINER_STATE.exited || status.state > CONTAINER_STATE.exited;
   const cannotStart = hasEnded && startedAtMs === undefined;
   const resources = resourcesOf(status.annotations[RESOURCES_ANNOTATION]);
+  const stopSignal = CRI_SIGNALS[status.stopSignal ?? 0] ?? status.annotations[STOP_SIGNAL_ANNOTATION];
   const user = status.user?.linux;
   return {
     id: status.id,
@@ -59,6 +61,7 @@ export function containerRecord(status: ContainerStatus, sandboxId: string): Con
     imageId: withoutAlias(status.imageRef),
     tty: hasTerminal(status),
     createdAtMs,
+    ...(stopSignal === undefined ? {} : { stopSignal }),
     ...(resources === undefined ? {} : { resources }),
     ...(user && {
       user: { uid: Number(user.uid), gid: Number(user.gid), groups: user.supplementalGroups.map(Number) },

@@ -1,6 +1,7 @@
 /** Converts the kubelet's configs to the engine's options for new containers. */
-import { kernelHostname } from '../../core/hosts-file.ts';
+
 import type { ContainerCreateOptions, HostConfig } from 'dockerode';
+import { kernelHostname } from '../../core/hosts-file.ts';
 import { containerName, LABEL, labelsOf, SANDBOX_CONTAINER } from '../../core/names.ts';
 import {
   type ContainerConfig,
@@ -86,6 +87,7 @@ export function containerOptions(
     OpenStdin: config.stdin,
     StdinOnce: config.stdinOnce,
     Tty: config.tty,
+    ...(config.stopSignal === undefined ? {} : { StopSignal: config.stopSignal }),
     // Disable the image's HEALTHCHECK, which is a Docker feature that Kubernetes does not use.
     Healthcheck: { Test: ['NONE'] },
     HostConfig: hostConfig(sandboxId, config, settings),

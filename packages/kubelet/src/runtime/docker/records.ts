@@ -1,6 +1,7 @@
 /** Converts the engine's responses to the kubelet's types. */
-import type { ContainerInspectInfo, ImageInspectInfo } from 'dockerode';
+
 import type { IpFamily } from '@kubelab/component-base/ip';
+import type { ContainerInspectInfo, ImageInspectInfo } from 'dockerode';
 import { attemptOf, LABEL, podOf } from '../../core/names.ts';
 import {
   type AppliedResources,
@@ -9,6 +10,7 @@ import {
   type ImageInfo,
   type PodSandbox,
 } from '../../core/runtime.ts';
+import { signalName } from '../../core/signals.ts';
 import { CACHE_PREFIX } from '../image-alias.ts';
 
 /** The exit code for a container that the engine could not start, as in Docker. */
@@ -69,6 +71,7 @@ export function containerRecord(info: ContainerInspectInfo): ContainerRecord {
     image: info.Config.Image,
     imageId: info.Image,
     tty: info.Config.Tty,
+    stopSignal: signalName((info.Config as { StopSignal?: string }).StopSignal || 'SIGTERM'),
     createdAtMs,
     resources: appliedResources(info.HostConfig),
     ...(startedAtMs === undefined ? {} : { startedAtMs }),

@@ -106,6 +106,7 @@ export class HollowRuntime implements Runtime {
       image: config.image,
       imageId: imageId(config.image),
       tty: config.tty,
+      ...(config.stopSignal !== undefined && { stopSignal: config.stopSignal }),
       createdAtMs: this.#options.clock.now(),
       resources: { cpuShares, cpuQuotaUs, memoryBytes },
     });
