@@ -24,7 +24,6 @@ import {
   granted,
   ingress,
   ingressClass,
-  kind,
   one,
   pending,
   policy,
@@ -62,9 +61,8 @@ const webhook = make(kinds.WEBHOOK_CONFIGURATIONS[1] as kinds.Kind, 'w', {
 const conversion = make(kinds.DEFINITIONS, 'things.a.test', {
   spec: { versions: [], conversion: { strategy: 'Webhook', webhook: { clientConfig: { service } } } },
 });
-const AUTOSCALERS = kind('autoscaling', 'horizontalpodautoscalers', 'HorizontalPodAutoscaler');
 export const autoscaler = (...all: object[]) =>
-  make(AUTOSCALERS, 'a', {
+  make(kinds.AUTOSCALERS, 'a', {
     spec: { maxReplicas: 2, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'a' } },
     status: { conditions: all },
   });

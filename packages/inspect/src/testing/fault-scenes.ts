@@ -410,6 +410,20 @@ export const FAULT_SCENES: Record<string, Scene> = {
     one('a', { replicas: 0 }),
     autoscaler({ type: 'ScalingActive', status: 'False', reason: 'ScalingDisabled' }),
   ),
+  'a workload that its autoscaler has scaled to zero': scene(
+    'Ingress/a',
+    one('a', { replicas: 0 }),
+    ingress(),
+    autoscaler({ type: 'ScalingActive', status: 'True' }, { type: 'ScaledToZero', status: 'True' }),
+  ),
+  'a workload at zero whose autoscaler has lost its metrics': scene(
+    'Deployment/a',
+    one('a', { replicas: 0 }),
+    autoscaler(
+      { type: 'ScalingActive', status: 'False', reason: 'FailedGetExternalMetric' },
+      { type: 'ScaledToZero', status: 'True' },
+    ),
+  ),
   'a namespace that is switched off': scene(
     'Ingress/a',
     one('a', { replicas: 0 }),

@@ -29,6 +29,10 @@ export const SECRETS = builtIn('', 'secrets', 'Secret');
 export const CONFIG_MAPS = builtIn('', 'configmaps', 'ConfigMap');
 export const ACCOUNTS = builtIn('', 'serviceaccounts', 'ServiceAccount');
 export const QUOTAS = builtIn('', 'resourcequotas', 'ResourceQuota');
+export const AUTOSCALERS = {
+  ...builtIn('autoscaling', 'horizontalpodautoscalers', 'HorizontalPodAutoscaler'),
+  version: 'v2',
+};
 export const POD_METRICS = { ...builtIn('metrics.k8s.io', 'pods', 'PodMetrics'), version: 'v1beta1' };
 export const SERVICES = builtIn('', 'services', 'Service');
 export const CLAIMS = builtIn('', 'persistentvolumeclaims', 'PersistentVolumeClaim');

@@ -30,6 +30,7 @@ import { CLAIMS, NODES, PODS, REPLICA_SETS } from './kinds.ts';
 import { inTrouble, lastRestarted, lossWarning, oldest, ownedBy, selecting } from './pods.ts';
 import type { Known, Lookup, Rules } from './rules.ts';
 import { conflictingLabels, selectorStep } from './scheduling.ts';
+import { type Autoscaled, autoscalerAtZero, canScaleUp, whyScaledToZero } from './workloads.ts';
 
 /** The combined fields of all five workload kinds. */
 interface Workload extends AnyObject {
@@ -39,7 +40,7 @@ interface Workload extends AnyObject {
   >;
 }
 
-interface Related extends Rejected {
+interface Related extends Rejected, Autoscaled {
   /** The pods that are neither terminating nor finished. */
   active: readonly Pod[];
   /** The cluster's nodes. They are only fetched for a DaemonSet whose desired number of pods is zero. */
@@ -75,6 +76,7 @@ export const rolloutRules: Rules<Workload, Related> = {
     const pod = await look.about(PODS, inTrouble(relevant) ?? lastRestarted(active) ?? sample);
     return {
       active,
+      autoscaler: workload.spec.replicas === 0 ? await autoscalerAtZero(look) : undefined,
       awaited:
         pod ??
         (isComplete ? undefined : await look.about(CLAIMS, await terminatingClaim(workload, pods, look))),
@@ -91,7 +93,9 @@ export const rolloutRules: Rules<Workload, Related> = {
     const counts = `pods: ${wanted} wanted, ${present} present, ${updated} up to date, ${available} available`;
     const { paused, minReadySeconds = 0 } = workload.spec;
     const progressing = getCondition(workload.status?.conditions, 'Progressing');
-    const deadline = progressing?.status === 'False' ? conditionText(progressing) : undefined;
+    // In a StatefulSet, Progressing=False means that an update is complete.
+    const isStuck = subject.kind === 'Deployment' && progressing?.status === 'False';
+    const deadline = isStuck ? conditionText(progressing) : undefined;
     if (paused === true && updated < Math.max(wanted, present)) {
       const resume = change('resume-rollout', kubectl(facts, 'rollout', 'resume', address(facts)));
       // A rollout is often paused because its new pods fail.
@@ -129,10 +133,13 @@ export const rolloutRules: Rules<Workload, Related> = {
       const next = `Read their log with ${kubectl(facts, 'logs', '-l', 'k8s-app=kube-dns')}.`;
       return because('controller', 'Some DNS servers have not restarted yet.', [counts], next);
     }
+    if (isComplete && facts.autoscaler !== undefined && !canScaleUp(facts.autoscaler))
+      return whyScaledToZero(facts);
     if (isComplete && (isNodeDns || (facts.active?.length ?? wanted) >= wanted)) {
+      const by = facts.autoscaler ? ` by HorizontalPodAutoscaler ${nameOf(facts.autoscaler)}` : '';
       const state =
         wanted === 0
-          ? 'is scaled to 0 replicas'
+          ? `is scaled to 0 replicas${by}`
           : `is healthy: ${available} of ${wanted} pods are up to date and available`;
       const pause =
         paused === true ? ' It is paused, so changes to its template will not be rolled out.' : '';

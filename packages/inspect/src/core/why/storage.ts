@@ -304,7 +304,7 @@ function whyNotResized(facts: Claim): Explanation | undefined {
   const { spec, status } = facts.object;
   const [wanted, size] = [spec?.resources?.requests?.['storage'], status?.capacity?.['storage']];
   if (wanted === undefined || size === undefined || compareQuantities(wanted, size) <= 0) return undefined;
-  const conditions = status?.conditions ?? [];
+  const conditions = (status?.conditions ?? []).filter(({ type }) => type !== 'Unused');
   const next = conditions.some(({ type }) => type === 'FileSystemResizePending')
     ? 'Start or restart a pod that uses the claim, so that its node grows the file system.'
     : waitThen("check that the resizer of the volume's driver is running.");

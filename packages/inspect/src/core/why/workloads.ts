@@ -1,18 +1,20 @@
 /** When an object such as a Service selects no pods, finds the workload that should create them. */
-import type { PodTemplateSpec } from '@kubelab/api';
+import type { HorizontalPodAutoscaler, PodTemplateSpec } from '@kubelab/api';
+import { getCondition } from '@kubelab/api/conditions';
 import { controllerOf } from '@kubelab/api/owners';
 import { advise, change } from './changes.ts';
 import {
   type AnyObject,
   address,
   because,
+  conditionText,
   type Explanation,
   type Facts,
   kubectl,
   through,
   title,
 } from './facts.ts';
-import { WORKLOADS } from './kinds.ts';
+import { AUTOSCALERS, WORKLOADS } from './kinds.ts';
 import { type Lookup, subjectOf } from './rules.ts';
 
 interface Workload extends AnyObject {
@@ -70,13 +72,51 @@ export function whyWorkloadLacksPods(
   return { ...through(`${lack}.`, found), answer: `${lack} because ${found.answer}` };
 }
 
-export function whyScaledToZero(facts: Facts): Explanation {
+export interface Autoscaled {
+  /** The autoscaler that has scaled the workload to zero. */
+  autoscaler: HorizontalPodAutoscaler | undefined;
+}
+
+export async function autoscalerAtZero(look: Lookup): Promise<HorizontalPodAutoscaler | undefined> {
+  const { kind, name } = look.subject;
+  return (await look.optional(look.list<HorizontalPodAutoscaler>(AUTOSCALERS)))?.find(
+    ({ spec: { scaleTargetRef: target }, status }) =>
+      target.kind === kind &&
+      target.name === name &&
+      getCondition(status?.conditions, 'ScaledToZero')?.status === 'True',
+  );
+}
+
+export function canScaleUp({ status }: HorizontalPodAutoscaler): boolean {
+  return getCondition(status?.conditions, 'ScalingActive')?.status !== 'False';
+}
+
+export function whyScaledToZero(facts: Facts & Partial<Autoscaled>): Explanation {
+  const found =
+    facts.autoscaler === undefined ? whyScaledByHand(facts) : whyAutoscaled(facts, facts.autoscaler);
+  return { ...found, source: facts, culprit: facts.subject };
+}
+
+function whyAutoscaled(facts: Facts, autoscaler: HorizontalPodAutoscaler): Explanation {
+  const { name } = autoscaler.metadata;
+  const scaled = `${title(facts)} is scaled to 0 replicas by HorizontalPodAutoscaler ${name}`;
+  if (canScaleUp(autoscaler)) {
+    const next =
+      "The autoscaler scales it up when its metrics rise. To keep a pod running, raise the autoscaler's `minReplicas`.";
+    return because('workload', `${scaled}.`, [], next);
+  }
+
+  const evidence = [conditionText(getCondition(autoscaler.status?.conditions, 'ScalingActive'))];
+  const next = 'Check the adapter that serves its metrics. At least one must be of type Object or External.';
+  return because('metrics', `${scaled}, which has no metrics to scale it up again.`, evidence, next);
+}
+
+function whyScaledByHand(facts: Facts): Explanation {
   const owner = facts.object && controllerOf(facts.object);
   const scale = change('scale-up', kubectl(facts, 'scale', address(facts), '--replicas=1'));
   const next =
     owner === undefined
       ? advise`If it is meant to run, scale it up with ${scale}.`
       : `${owner.kind} ${owner.name} sets its replicas, so change that object if it is meant to run.`;
-  const found = because('workload', `${title(facts)} is scaled to 0 replicas.`, [], next);
-  return { ...found, source: facts, culprit: facts.subject };
+  return because('workload', `${title(facts)} is scaled to 0 replicas.`, [], next);
 }
