@@ -335,6 +335,12 @@ controller-manager/optional/devices:
   PodStatus: resourceClaimStatuses
   ResourceClaimTemplateSpec: metadata spec
 
+controller-manager/optional/storage-migration:
+  CustomResourceDefinitionCondition: observedGeneration
+  GroupResource: group resource
+  StorageVersionMigrationSpec: resource
+  StorageVersionMigrationStatus: conditions resourceVersion
+
 controller-manager/persistent-volume:
   ObjectReference: name namespace uid
   PersistentVolumeClaimSpec: volumeName
@@ -376,18 +382,14 @@ controller-manager/shared:
 
 controller-manager/stateful-set:
   RollingUpdateStatefulSetStrategy: maxUnavailable partition
+  StatefulSetCondition: lastTransitionTime message reason status type
   StatefulSetOrdinals: start
   StatefulSetPersistentVolumeClaimRetentionPolicy: whenDeleted whenScaled
   StatefulSetSpec: minReadySeconds ordinals persistentVolumeClaimRetentionPolicy podManagementPolicy replicas selector serviceName
     template updateStrategy volumeClaimTemplates
-  StatefulSetStatus: availableReplicas collisionCount currentReplicas currentRevision observedGeneration readyReplicas replicas
-    updateRevision updatedReplicas
+  StatefulSetStatus: availableReplicas collisionCount conditions currentReplicas currentRevision observedGeneration readyReplicas
+    replicas updateRevision updatedReplicas
   StatefulSetUpdateStrategy: rollingUpdate type
-
-controller-manager/storage-version-migrator:
-  GroupResource: group resource
-  StorageVersionMigrationSpec: resource
-  StorageVersionMigrationStatus: conditions
 
 controller-manager/taint-eviction:
   Toleration: tolerationSeconds
@@ -397,6 +399,7 @@ controller-manager/ttl-after-finished:
 
 controller-manager/volume-protection:
   ModifyVolumeStatus: targetVolumeAttributesClassName
+  PersistentVolumeClaimCondition: lastTransitionTime message reason status
   PersistentVolumeClaimStatus: modifyVolumeStatus
 
 dns:
@@ -649,7 +652,6 @@ missing-without-warning:
   ResourcePoolStatusRequest: status
   ShardInfo: selector
   StorageVersion: status
-  StorageVersionMigrationStatus: resourceVersion
   SubjectAccessReviewStatus: evaluationError
   VolumeError: errorCode
   VolumeMountStatus: volumeStatus
@@ -672,7 +674,7 @@ stored-for-others:
   NodeSpec: providerID
   ObjectReference: apiVersion fieldPath kind resourceVersion
   OpaqueDeviceConfiguration: driver parameters
-  PersistentVolumeClaimCondition: lastProbeTime lastTransitionTime message reason status
+  PersistentVolumeClaimCondition: lastProbeTime
   PersistentVolumeClaimSpec: dataSource dataSourceRef
   PodCertificateRequestStatus: notBefore
   PodGroupSchedulingPolicy: basic
@@ -693,13 +695,13 @@ stored-for-others:
 unused-upstream:
   APIGroup: serverAddressByClientCIDRs
   ContainerStateTerminated: signal
-  CustomResourceDefinitionCondition: observedGeneration
   CustomResourceDefinitionSpec: preserveUnknownFields
   CustomResourceDefinitionStatus: observedGeneration
   DaemonSetStatus: conditions
   Endpoint: deprecatedTopology
   EphemeralContainer: lifecycle livenessProbe ports readinessProbe resizePolicy resources restartPolicy restartPolicyRules
     startupProbe
+  HorizontalPodAutoscalerCondition: observedGeneration
   JSONSchemaProps: $ref $schema additionalItems definitions dependencies id patternProperties
   ListMeta: selfLink
   NodeSpec: configSource externalID
@@ -709,7 +711,6 @@ unused-upstream:
   PodCondition: lastProbeTime
   PodStatus: resize
   PriorityLevelConfigurationStatus: conditions
-  StatefulSetStatus: conditions
   ValidatingAdmissionPolicyStatus: conditions
   Volume: cephfs flocker gitRepo glusterfs photonPersistentDisk quobyte rbd scaleIO storageos
   VolumeResourceRequirements: limits

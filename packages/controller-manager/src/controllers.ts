@@ -51,7 +51,6 @@ import { endOfOwnNetwork } from './service-load-balancer/address-range.ts';
 import { serviceLoadBalancerController } from './service-load-balancer/controller.ts';
 import { statefulSetController } from './stateful-set/controller.ts';
 import { storageClassInstaller } from './storage-class/controller.ts';
-import { storageVersionMigrator } from './storage-version-migrator/controller.ts';
 import { taintEvictionController } from './taint-eviction/controller.ts';
 import { ttlAfterFinishedController } from './ttl-after-finished/controller.ts';
 import { volumeExpandController } from './volume-expand/controller.ts';
@@ -107,7 +106,10 @@ export const controllers: readonly Registration[] = [
     account: 'replication-controller',
     make: replicationController,
   },
-  { name: 'statefulset-controller', make: statefulSetController },
+  {
+    name: 'statefulset-controller',
+    make: (deps, { flags }) => statefulSetController(deps, new FeatureGates(flags['feature-gates'])),
+  },
   { name: 'daemonset-controller', account: 'daemon-set-controller', make: daemonSetController },
   { name: 'job-controller', make: jobController },
   { name: 'cronjob-controller', make: cronJobController },
@@ -119,13 +121,6 @@ export const controllers: readonly Registration[] = [
       flags['kind-addons']
         ? undefined
         : storageClassInstaller(deps, flags['default-storage-class'], flags['default-storage-provisioner']),
-  },
-  {
-    name: 'storage-version-migrator-controller',
-    make: (deps, { flags }) =>
-      new FeatureGates(flags['feature-gates']).enabled('StorageVersionMigrator')
-        ? storageVersionMigrator(deps)
-        : undefined,
   },
   {
     name: 'persistentvolume-binder-controller',
@@ -144,7 +139,7 @@ export const controllers: readonly Registration[] = [
     name: 'horizontal-pod-autoscaler-controller',
     component: 'horizontal-pod-autoscaler',
     account: 'horizontal-pod-autoscaler',
-    make: (deps, { flags }) => horizontalPodAutoscaler(deps, flags),
+    make: (deps, { flags }) => horizontalPodAutoscaler(deps, flags, new FeatureGates(flags['feature-gates'])),
   },
   { name: 'disruption-controller', component: 'controllermanager', make: disruptionController },
   { name: 'endpointslice-controller', make: endpointSliceController },
@@ -186,7 +181,7 @@ export const controllers: readonly Registration[] = [
     name: 'persistentvolumeclaim-protection-controller',
     component: 'pvc-protection-controller',
     account: 'pvc-protection-controller',
-    make: claimProtectionController,
+    make: (deps, { flags }) => claimProtectionController(deps, new FeatureGates(flags['feature-gates'])),
   },
   {
     name: 'persistentvolume-protection-controller',

@@ -24,10 +24,14 @@ const ALIASES: ReadonlyMap<string, string> = new Map([
 /** Upstream controllers that kubelab does not implement. */
 const LEFT_OUT: readonly string[] = [
   'cloud-node-lifecycle-controller',
+  'evictionrequest-controller',
+  'imperative-eviction-responder-controller',
   'legacy-serviceaccount-token-cleaner-controller',
   'node-route-controller',
+  'resourcepoolstatusrequest-controller',
   'route',
   'selinux-warning-controller',
+  'service-serving-signer-controller',
   'storage-version-gc',
   'storageversion-garbage-collector-controller',
   'ttl-controller',

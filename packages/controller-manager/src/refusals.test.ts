@@ -166,14 +166,14 @@ test('a StatefulSet warns about a claim that is being deleted, and about a pod t
   const { client, pass, stop } = harness;
   t.after(stop);
   assert.deepEqual(warnings(harness), [
-    'FailedCreate: create Pod web-0 in StatefulSet web failed error: pvc d-web-0 is being deleted',
+    'FailedCreate: Create Pod web-0 in StatefulSet web failed error: pvc d-web-0 is being deleted',
   ]);
   client.removeNow(PersistentVolumeClaim, 'default/d-web-0');
   await pass(1000);
   client.intercept(failing({ verb: 'delete', resource: 'pods' }, refusal, ALWAYS));
   client.mutate(StatefulSet, KEY, ({ spec }) => void (spec.replicas = 0));
   await pass(1000);
-  assert.match(warnings(harness)[1] ?? '', /^FailedDelete: delete Pod web-0 .* exceeded quota/);
+  assert.match(warnings(harness)[1] ?? '', /^FailedDelete: Delete Pod web-0 .* exceeded quota/);
 });
 
 test('a CronJob warns about a Job that it cannot replace', async (t) => {

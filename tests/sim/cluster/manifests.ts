@@ -138,6 +138,7 @@ export const WORKLOADS: Readonly<Record<string, (world: World) => Manifest[]>> =
       ...servers(world, 'db', { volumeMounts: [{ name: 'data', mountPath: '/data' }] }),
       replicas: 2,
       podManagementPolicy: world.pick(['OrderedReady', 'Parallel']),
+      updateStrategy: world.pick([{}, { rollingUpdate: { maxUnavailable: 2 } }, { type: 'Recreate' }]),
       persistentVolumeClaimRetentionPolicy: { whenDeleted: policy(), whenScaled: policy() },
       volumeClaimTemplates: [claim as never],
     });

@@ -59,6 +59,7 @@ const EFFECTS: Readonly<Partial<Record<Feature, string>>> = {
   MaxUnavailableStatefulSet: '`maxUnavailable` in StatefulSets',
   MutatingAdmissionPolicy: 'the admission plugin and its resources',
   NetworkIsolatedPods: 'accepting `podNetwork: Isolated`, which is not implemented',
+  PersistentVolumeClaimUnusedSinceTime: 'the `Unused` condition of PersistentVolumeClaims',
   PodCertificateMLDSA: 'ML-DSA keys for pod certificates',
   PodLevelResources: 'pod-level `resources`',
   PodLevelResourcesFixInitContainerLimits: "rejecting an init container's limit that exceeds the pod's",

@@ -22,6 +22,9 @@ import type { CachedDeployment } from './limits.ts';
 /** Annotations that apply only to the Deployment and are not copied to its ReplicaSets. */
 const NOT_INHERITED = new Set([
   'kubectl.kubernetes.io/last-applied-configuration',
+  'scheduling.k8s.io/workload-name',
+  'scheduling.k8s.io/group-template-name',
+  'scheduling.k8s.io/parent-compositepodgroup',
   'deprecated.deployment.rollback.to',
   REVISION,
   REVISION_HISTORY,

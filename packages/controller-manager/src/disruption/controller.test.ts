@@ -106,3 +106,21 @@ test('a finished pod counts as healthy for as long as its Ready condition is tru
   t.after(stop);
   assert.equal(client.find(PodDisruptionBudget, 'default/web')?.status?.currentHealthy, 1);
 });
+
+test('a pod that two PDBs select gets a warning that names both', async (t) => {
+  const { client, events, quiet, stop } = await start((fake) => {
+    for (const name of ['b', 'a'])
+      fake.seed(PodDisruptionBudget, {
+        ...budget({ minAvailable: 1 }),
+        metadata: { name, namespace: 'default' },
+      });
+  });
+  t.after(stop);
+  await client.create(Pod, pod('web'));
+  await quiet();
+  const warning = events.find(({ reason }) => reason === 'MultiplePodDisruptionBudgets');
+  assert.match(
+    warning?.message ?? '',
+    /^Pod "default"\/"web" matches multiple PodDisruptionBudgets \["a" "b"\]\./,
+  );
+});

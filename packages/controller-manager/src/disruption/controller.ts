@@ -28,7 +28,7 @@ import { assert, errorMessage, rfc3339 } from '@kubelab/component-base';
 import type { CachedPod } from '../shared/pods.ts';
 import { printSelector } from '../shared/print-selector.ts';
 import { restAfter } from '../shared/rest.ts';
-import { enqueueSelf, onAny } from '../shared/watching.ts';
+import { enqueueSelf, onAny, onLatest } from '../shared/watching.ts';
 import { budgetStatus, failedStatus, type CachedBudget } from './plan.ts';
 import { ownerScales } from './owner-scales.ts';
 import { pendingDisruption, resetIfStale } from './stale-conditions.ts';
@@ -53,6 +53,7 @@ export function disruptionController(deps: ControllerDeps): ControllerSpec {
         if (pendingDisruption(pod) !== undefined) enqueue(POD + objectKey(pod));
         for (const budget of budgetsOf(pod)) enqueue(objectKey(budget));
       });
+      onLatest(pods, warnOfOverlap);
     },
     async reconcile(key) {
       if (key.startsWith(POD)) {
@@ -75,6 +76,21 @@ export function disruptionController(deps: ControllerDeps): ControllerSpec {
       return restAfter(own.length, status.disruptedPods === undefined ? undefined : 30_000);
     },
   };
+
+  /** The API server rejects the eviction of a pod that has several budgets. */
+  function warnOfOverlap(pod: CachedPod): void {
+    const names = budgetsOf(pod).map(({ metadata }) => `"${metadata.name}"`);
+    if (names.length < 2) return;
+
+    const { namespace, name } = pod.metadata;
+    const what = `Pod "${namespace}"/"${name}" matches multiple PodDisruptionBudgets [${names.toSorted().join(' ')}]`;
+    events.event(
+      pod,
+      'Warning',
+      'MultiplePodDisruptionBudgets',
+      `${what}. Overlapping PDBs are unsupported for eviction.`,
+    );
+  }
 
   /**
    * Sums the desired replicas of the pods' controllers, counting each controller once. Pods without a

@@ -26,6 +26,7 @@ import {
   type ResourceType,
   Service,
   StatefulSet,
+  StorageVersionMigration,
 } from '@kubelab/api';
 import { type ControllerDeps, Reflector, type ReflectorStore } from '@kubelab/client';
 import type { ServedType } from '../shared/discovery.ts';
@@ -50,6 +51,7 @@ const SHARED: readonly ResourceType[] = [
   Job,
   CronJob,
   PodDisruptionBudget,
+  StorageVersionMigration,
 ];
 
 /** These are short-lived or never have owners, so watching them would not be worth the cost. */

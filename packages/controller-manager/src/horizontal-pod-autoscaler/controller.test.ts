@@ -10,7 +10,7 @@ import {
   type NewObject,
   Pod,
 } from '@kubelab/api';
-import type { FakeKubeClient } from '@kubelab/client/testing';
+import { type FakeKubeClient, failing } from '@kubelab/client/testing';
 import { type Harness, podSpec, startHarness } from '../testing/harness.ts';
 import { horizontalPodAutoscaler } from './controller.ts';
 
@@ -207,7 +207,8 @@ test('two HPAs that select the same pods do not scale, and both report the confl
   web.load = 100;
   await web.pass(PERIOD_MS);
   await web.pass(PERIOD_MS);
-  const both = 'pods by selector app=web are controlled by multiple HPAs: [default/web default/web2]';
+  const both =
+    'pods by selector app=web are controlled by more than one HPA (e.g. [default/web default/web2])';
   for (const name of ['web', 'web2']) {
     const { status } = web.client.find(HorizontalPodAutoscaler, `default/${name}`) ?? {};
     const active = getCondition(status?.conditions, 'ScalingActive');
@@ -215,18 +216,60 @@ test('two HPAs that select the same pods do not scale, and both report the confl
   }
 });
 
-test('an external metric scales a workload up from zero and back down to zero', async (t) => {
-  const external = { metric: { name: 'queue' }, target: { type: 'AverageValue', averageValue: '10' } };
-  const web = await start({ minReplicas: 0, metrics: [{ type: 'External', external }] }, 0);
-  t.after(web.stop);
-  const path = 'external.metrics.k8s.io/v1beta1/namespaces/default/queue';
-  web.figures.set(path, ['25']);
-  await web.pass(PERIOD_MS);
-  assert.equal(web.replicas(), 3);
-  assert.equal(web.events.at(-1)?.message, 'New size: 3; reason: external metric queue(nil) above target');
-  web.figures.set(path, ['0']);
+const QUEUE_PATH = 'external.metrics.k8s.io/v1beta1/namespaces/default/queue';
+const BY_QUEUE = {
+  minReplicas: 0,
+  metrics: [
+    {
+      type: 'External',
+      external: { metric: { name: 'queue' }, target: { type: 'AverageValue', averageValue: '10' } },
+    },
+  ],
+};
+const idleForMinutes = async (web: Web) => {
+  web.figures.set(QUEUE_PATH, ['0']);
   for (let ms = 0; ms < 330_000; ms += PERIOD_MS) await web.pass(PERIOD_MS);
-  assert.equal(web.replicas(), 0);
+};
+
+test('an external metric scales a workload down to zero and back up', async (t) => {
+  const web = await start(BY_QUEUE);
+  t.after(web.stop);
+  await idleForMinutes(web);
+  assert.deepEqual([web.replicas(), web.condition('ScaledToZero')], [0, 'ScaledToZero']);
+
+  web.figures.set(QUEUE_PATH, ['25']);
+  await web.pass(PERIOD_MS);
+  assert.deepEqual([web.replicas(), web.condition('ScaledToZero')], [3, 'NotScaledToZero']);
+  assert.equal(web.events.at(-1)?.message, 'New size: 3; reason: external metric queue(nil) above target');
+});
+
+test('HPA-3 a workload that was scaled to zero by hand stays at zero', async (t) => {
+  const web = await start(BY_QUEUE, 0);
+  t.after(web.stop);
+  web.figures.set(QUEUE_PATH, ['25']);
+  await web.pass(PERIOD_MS);
+  assert.deepEqual([web.replicas(), web.condition('ScalingActive')], [0, 'ScalingDisabled']);
+});
+
+test('HPA-3 a workload is not scaled to zero while the condition that brings it back cannot be stored', async (t) => {
+  const web = await start(BY_QUEUE);
+  t.after(web.stop);
+  web.client.intercept(failing({ verb: 'update', subresource: 'status' }, undefined, 10_000));
+  await idleForMinutes(web);
+  assert.equal(web.replicas(), 2);
+});
+
+test('raising minReplicas scales a workload up from zero, and the status shows the new generation', async (t) => {
+  const web = await start(BY_QUEUE);
+  t.after(web.stop);
+  await idleForMinutes(web);
+  web.client.mutate(HorizontalPodAutoscaler, 'default/web', ({ metadata, spec }) => {
+    spec.minReplicas = 6;
+    metadata.generation = 7;
+  });
+  await web.quiet();
+  assert.equal(web.replicas(), 6);
+  assert.equal(web.client.find(HorizontalPodAutoscaler, 'default/web')?.status?.observedGeneration, 7);
 });
 
 test('a ContainerResource metric measures only the named container, and a missing container is reported', async (t) => {

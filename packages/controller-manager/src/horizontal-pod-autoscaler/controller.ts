@@ -6,16 +6,20 @@
  * Invariants
  *   HPA-1  the replicas stay between minReplicas and maxReplicas
  *   HPA-2  if a metric cannot be read, the replicas are never reduced
+ *   HPA-3  a target with zero replicas is only scaled up if the autoscaler itself scaled it to zero
  */
 import {
+  getCondition,
   HorizontalPodAutoscaler,
   type HorizontalPodAutoscalerCondition as Condition,
   type HorizontalPodAutoscalerStatus,
   type MetricStatus,
+  isStatus,
   type LabelMatcher,
   objectKey,
   parseLabelSelector,
   Pod,
+  removeCondition,
   type Scale,
   semanticEqual,
   setCondition,
@@ -29,9 +33,11 @@ import {
   type Result,
 } from '@kubelab/client';
 import { assert, errorMessage, rfc3339 } from '@kubelab/component-base';
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { compareText } from '@kubelab/component-base/text';
 import type { ControllerManagerFlags } from '../flags.ts';
 import { copyOf } from '../shared/objects.ts';
+import { ownWrites } from '../shared/own-writes.ts';
 import type { CachedPod } from '../shared/pods.ts';
 import { ScaleClient } from '../shared/scale-client.ts';
 import { type Bounds, limitReplicas, newHistory, type ScalingHistory } from './behavior.ts';
@@ -51,9 +57,15 @@ type Proposed = { replicas?: number; reason: string; statuses?: MetricStatus[] }
 /** Sets the status condition of this type. */
 type Tell = (type: string, status: 'True' | 'False', reason: string, message: string) => void;
 
-export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerFlags): ControllerSpec {
+export function horizontalPodAutoscaler(
+  deps: ControllerDeps,
+  flags: AutoscalerFlags,
+  gates = new FeatureGates([]),
+): ControllerSpec {
   const { client, informers, events, clock } = deps;
   const autoscalers = informers.of(HorizontalPodAutoscaler);
+  const latest = ownWrites(autoscalers);
+  const canScaleToZero = gates.enabled('HPAScaleToZero');
   const pods = informers.of(Pod);
   const podsMatching = indexByLabels(pods);
   const scales = new ScaleClient(client, clock);
@@ -77,19 +89,30 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
       });
     },
     async reconcile(key): Promise<Result> {
-      const hpa = autoscalers.get(key);
+      const hpa = latest.get(key);
       if (hpa?.spec === undefined) return done;
+
       let conditions: Condition[] = (hpa.status?.conditions ?? []).map((one) => ({ ...one }));
+      if (!canScaleToZero) conditions = removeCondition(conditions, ZERO);
       const tell: Tell = (type, status, reason, message) => {
         conditions = setCondition(conditions, { type, status, reason, message }, rfc3339(clock.now()));
       };
-      const outcome = await scaleOnce(hpa, key, tell);
-      await writeStatus(hpa, outcome, conditions);
+      let seen = hpa;
+      const save = async (outcome?: Outcome) => {
+        seen = await writeStatus(seen, outcome, conditions);
+      };
+
+      await save(await scaleOnce(hpa, key, tell, save));
       return { requeueAfterMs: flags['horizontal-pod-autoscaler-sync-period'] };
     },
   };
 
-  async function scaleOnce(hpa: CachedAutoscaler, key: ObjectKey, tell: Tell): Promise<Outcome | undefined> {
+  async function scaleOnce(
+    hpa: CachedAutoscaler,
+    key: ObjectKey,
+    tell: Tell,
+    save: () => Promise<void>,
+  ): Promise<Outcome | undefined> {
     const { namespace = '' } = hpa.metadata;
     const { scaleTargetRef, minReplicas: min = 1, maxReplicas: max, behavior } = hpa.spec;
     const about = `${scaleTargetRef.kind}/${namespace}/${scaleTargetRef.name}`;
@@ -107,7 +130,10 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
     const desired = hpa.status?.desiredReplicas ?? 0;
     const history = histories.getOrInsertComputed(key, () => newHistory(current, clock.monotonic()));
     const bounds = { min, max, current };
-    if (current === 0 && min !== 0) {
+
+    // HPA-3: scaling a workload to zero by hand pauses its autoscaler.
+    const isScaledToZero = canScaleToZero && getCondition(hpa.status?.conditions, ZERO)?.status === 'True';
+    if (current === 0 && !(isScaledToZero && (min > 0 || hasMetricWithoutPods(hpa)))) {
       const message = 'scaling is disabled since the replica count of the target is zero';
       tell(ACTIVE, 'False', 'ScalingDisabled', message);
       return { desiredReplicas: 0, currentReplicas: current, currentMetrics: undefined };
@@ -129,17 +155,28 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
     }
     if (replicas === current) return { desiredReplicas: replicas, currentReplicas: current, currentMetrics };
     assert(replicas >= min && (replicas <= max || replicas < current), 'HPA-1');
+
+    // Store the condition before scaling to zero. If it were lost afterwards, the workload would look as if
+    // it had been scaled to zero by hand, and would never be scaled up again.
+    if (canScaleToZero && replicas === 0) {
+      tell(ZERO, 'True', ZERO, 'the HPA controller scaled the workload to zero');
+      await save();
+    }
+
     try {
       await scales.setReplicas(scaleTargetRef, namespace, replicas);
     } catch (error) {
       const why = errorMessage(error);
       warn(hpa, 'FailedRescale', `New size: ${replicas}; reason: ${reason}; error: ${why}`);
       tell(ABLE, 'False', 'FailedUpdateScale', `${UNABLE} update the target scale: ${why}`);
+      // Only a rejection is certain. After a timeout, the write may still have taken effect.
+      if (canScaleToZero && replicas === 0 && isStatus(error, 'Forbidden', 'Invalid')) tell(...NOT_ZERO);
       return { desiredReplicas: desired, currentReplicas: current, currentMetrics };
     }
     history.changes.push({ atMs: clock.monotonic(), count: replicas - current });
     const message = `the HPA controller was able to update the target scale to ${replicas}`;
     tell(ABLE, 'True', 'SucceededRescale', message);
+    if (canScaleToZero && replicas > 0) tell(...NOT_ZERO);
     events.event(hpa, 'Normal', 'SuccessfulRescale', `New size: ${replicas}; reason: ${reason}`);
     deps.log.info('scaled', { target: about, from: current, to: replicas });
     return {
@@ -176,8 +213,8 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
     const own = podsMatching(namespace, matcher);
     const rivals = [...selectors.keys()].filter((other) => other === key || isRival(other, namespace, own));
     if (rivals.length > 1) {
-      const names = rivals.toSorted(compareText).join(' ');
-      const message = `pods by selector ${selector} are controlled by multiple HPAs: [${names}]`;
+      const names = rivals.toSorted(compareText).slice(0, 2).join(' ');
+      const message = `pods by selector ${selector} are controlled by more than one HPA (e.g. [${names}])`;
       tell(ACTIVE, 'False', 'AmbiguousSelector', message);
       return refuse('AmbiguousSelector', message);
     }
@@ -236,12 +273,15 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
     hpa: CachedAutoscaler,
     outcome: Outcome | undefined,
     conditions: Condition[],
-  ): Promise<void> {
+  ): Promise<CachedAutoscaler> {
     const old = copyOf<HorizontalPodAutoscalerStatus>(hpa.status ?? { desiredReplicas: 0 });
-    const observedGeneration = hpa.metadata.generation;
-    const status = { ...old, ...outcome, observedGeneration, conditions };
-    if (semanticEqual(hpa.status, status)) return;
-    await client.updateStatus(HorizontalPodAutoscaler, { ...hpa, status });
+    const observed = outcome && { ...outcome, observedGeneration: hpa.metadata.generation };
+    const status = { ...old, ...observed, conditions };
+    if (semanticEqual(hpa.status, status)) return hpa;
+
+    const written = await client.updateStatus(HorizontalPodAutoscaler, { ...hpa, status });
+    latest.remember(written);
+    return written;
   }
 
   function warn(hpa: CachedAutoscaler, reason: string, message: string): void {
@@ -252,7 +292,19 @@ export function horizontalPodAutoscaler(deps: ControllerDeps, flags: AutoscalerF
 const ABLE = 'AbleToScale';
 const ACTIVE = 'ScalingActive';
 const LIMITED = 'ScalingLimited';
+const ZERO = 'ScaledToZero';
+const NOT_ZERO = [
+  ZERO,
+  'False',
+  'NotScaledToZero',
+  'the HPA controller did not scale the workload to zero',
+] as const;
 const UNABLE = 'the HPA controller was unable to';
+
+/** Whether the autoscaler has a metric that can be read while the target has no pods. */
+function hasMetricWithoutPods({ spec }: CachedAutoscaler): boolean {
+  return spec.metrics?.some(({ type }) => type === 'Object' || type === 'External') === true;
+}
 
 function reasonOf({ name, replicas }: Measured, currentReplicas: number): string {
   if (replicas === currentReplicas) return '';

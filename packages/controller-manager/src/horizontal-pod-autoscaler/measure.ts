@@ -156,9 +156,8 @@ async function measureObject(
   const { namespace } = view;
   const read = () => client.object(namespace, describedObject, metric.name, selectorText(metric));
   const { kind, name: object } = describedObject;
-  // The odd word order matches upstream's message.
   const value = await withErrorPrefix(
-    `unable to get metric ${metric.name}: ${kind} on ${namespace} ${object}/`,
+    `unable to get metric ${metric.name} on ${kind} ${namespace}/${object}: `,
     read,
   );
   const { replicas, current } = byTotal(view, value, target);
@@ -166,8 +165,7 @@ async function measureObject(
     type: 'Object',
     object: { metric: copyOf<MetricIdentifier>(metric), describedObject: copyOf(describedObject), current },
   };
-  const name = target.averageValue === undefined ? `${kind} metric ${metric.name}` : externalName(metric);
-  return { replicas, name, status };
+  return { replicas, name: `${kind} metric ${metric.name}`, status };
 }
 
 async function measureExternal(
@@ -233,7 +231,7 @@ function byTotal(
 ): { readonly replicas: number; readonly current: MetricValueStatus } {
   if (target.averageValue !== undefined) {
     const replicas = replicasByShare(view, total, cpuMillis(target.averageValue));
-    const average = Math.ceil(total / Math.max(1, view.existingReplicas));
+    const average = view.existingReplicas === 0 ? 0 : Math.ceil(total / view.existingReplicas);
     return { replicas, current: { averageValue: quantityOfMillis(average) } };
   }
   const replicas = replicasByRatio(view, total / cpuMillis(target.value ?? 0));

@@ -1,5 +1,5 @@
 /** Calculates the desired replica count for a metric (upstream's replica calculator). Pure. */
-import { cpuMillis, getCondition, isPodReady, isSidecar, isTerminating, podRequests } from '@kubelab/api';
+import { cpuMillis, getCondition, isPodReady, isPodTerminal, isSidecar, isTerminating } from '@kubelab/api';
 import { sum, timeMs } from '../shared/objects.ts';
 import type { CachedPod } from '../shared/pods.ts';
 import type { PodMetric, PodMetrics } from './metrics-client.ts';
@@ -55,7 +55,7 @@ export function replicasByUtilization(
     const used = sum(counted, ([, value]) => value);
     const requested = sum(counted, ([name]) => requests.get(name) ?? 0);
     if (requested === 0) throw new Error('no metrics returned matched known pods');
-    const percent = Math.trunc((used * 100) / requested);
+    const percent = Math.min(Math.trunc((used * 100) / requested), INT32_MAX);
     const average = Math.trunc(used / counted.length);
     return { ratio: percent / targetPercent, percent, average };
   };
@@ -102,11 +102,11 @@ export function replicasByShare(
     : replicaCount(total / target);
 }
 
-const REPLICAS_MAX = 2 ** 31 - 1;
+const INT32_MAX = 2 ** 31 - 1;
 const NO_PODS = 'no pods returned by selector while calculating replica count';
 
 function replicaCount(exact: number): number {
-  return Math.min(Math.ceil(exact), REPLICAS_MAX);
+  return Math.min(Math.ceil(exact), INT32_MAX);
 }
 
 /**
@@ -163,7 +163,7 @@ function group({ pods, metrics, nowMs, start }: PodView, isCpu: boolean): Groups
   for (const pod of pods) {
     const { name } = pod.metadata;
     const metric = metrics.get(name);
-    if (isTerminating(pod) || pod.status?.phase === 'Failed') known.delete(name);
+    if (isTerminating(pod) || isPodTerminal(pod)) known.delete(name);
     else if (pod.status?.phase === 'Pending') unready.push(name);
     else if (metric === undefined) missing.push(name);
     else if (isCpu && isStarting(pod, metric, start, nowMs)) unready.push(name);
@@ -186,12 +186,9 @@ function isStarting(pod: CachedPod, metric: PodMetric, periods: StartPeriods, no
 
 /** Returns the pod's request for a resource. Pod-level requests take precedence over container requests. */
 function requestOf(pod: CachedPod, resource: string, container: string | undefined): number {
-  if (container === undefined && Object.keys(pod.spec.resources?.requests ?? {}).length > 0) {
-    const request = podRequests(pod)[resource];
-    if (request === undefined)
-      throw new Error(`missing pod-level request for ${resource} in Pod ${pod.metadata.name}`);
-    return resource === 'cpu' ? request : request * 1000;
-  }
+  const ofPod = pod.spec.resources?.requests?.[resource];
+  if (container === undefined && ofPod !== undefined) return cpuMillis(ofPod);
+
   const counted = [...pod.spec.containers, ...(pod.spec.initContainers ?? []).filter(isSidecar)].filter(
     ({ name }) => container === undefined || name === container,
   );

@@ -152,7 +152,9 @@ export function nodeLifecycleController(
     // be stale, so read its Lease from the API server, several times before the node is marked Unknown.
     let nowMs = clock.monotonic();
     const isSuspect = heartbeats.isSuspect(name, nowMs);
-    const mayTurnSilent = isSuspect && readiness(cached) === 'True' && heartbeats.isKnownAlive(name);
+    const isOverdue = heartbeats.msLeft(name, nowMs) <= 0 && readiness(cached) !== 'Unknown';
+    const mayTurnSilent =
+      isOverdue || (isSuspect && readiness(cached) === 'True' && heartbeats.isKnownAlive(name));
     if (mayTurnSilent || (isSuspect && heartbeats.msSinceContact(nowMs) > checkIntervalMs)) {
       await readLease(name);
       nowMs = clock.monotonic();

@@ -3,12 +3,14 @@ import { test } from 'node:test';
 import {
   ControllerRevision,
   errors,
+  getCondition,
   type NewObject,
   PersistentVolumeClaim,
   Pod,
   StatefulSet,
 } from '@kubelab/api';
 import { rfc3339 } from '@kubelab/component-base';
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { type Harness, makeReady, podSpec, startHarness } from '../testing/harness.ts';
 import { statefulSetController } from './controller.ts';
 
@@ -288,4 +290,75 @@ test('with whenDeleted: Delete, a StatefulSet takes ownership of claims that hav
   );
   await ready(harness, 'db-0');
   assert.deepEqual(owners(), [other]);
+});
+
+const progressing = ({ client }: Harness) => {
+  const { status, message } =
+    getCondition(client.find(StatefulSet, 'default/db')?.status?.conditions, 'Progressing') ?? {};
+  return status && `${status}: ${message}`;
+};
+
+test('SS-4 Recreate deletes all old pods, waits until they are gone, and then creates the new ones in order', async (t) => {
+  const harness = await start({ updateStrategy: { type: 'Recreate' } });
+  t.after(harness.stop);
+  await allReady(harness);
+  assert.equal(progressing(harness), undefined);
+  const setFinalizers = async (finalizers: string[]) => {
+    const patch = { metadata: { finalizers } };
+    await harness.client.patch(Pod, { namespace: 'default', name: 'db-2' }, patch, { type: 'merge' });
+    await harness.quiet();
+  };
+
+  await setFinalizers(['example.com/slow']);
+  await setImage(harness, 'web:2');
+  assert.deepEqual([names(harness), progressing(harness)], [['db-2'], 'True: Deleting old revision pods']);
+
+  await setFinalizers([]);
+  assert.deepEqual(images(harness), ['web:2']);
+  assert.equal(progressing(harness), 'True: Waiting for new-revision pods to be created');
+
+  // Unlike a rolling update, Recreate also replaces a pod that never became ready.
+  await setImage(harness, 'web:3');
+  assert.deepEqual(images(harness), ['web:3']);
+  await allReady(harness);
+  assert.deepEqual(images(harness), ['web:3', 'web:3', 'web:3']);
+  assert.equal(progressing(harness), 'False: All pods recreated successfully');
+});
+
+test('without its feature gate, a StatefulSet with Recreate gets a warning and no pods', async (t) => {
+  const gates = new FeatureGates(['StatefulSetRecreateStrategy=false']);
+  const harness = await startHarness((deps) => [statefulSetController(deps, gates)], {
+    prepare: (client) => void client.seed(StatefulSet, db({ updateStrategy: { type: 'Recreate' } })),
+  });
+  t.after(harness.stop);
+  assert.deepEqual([names(harness), harness.events[0]?.reason], [[], 'UnknownStrategy']);
+});
+
+test('with OnDelete, the update is complete when the user has replaced every pod', async (t) => {
+  const harness = await start({ replicas: 1, updateStrategy: { type: 'OnDelete' } });
+  t.after(harness.stop);
+  const isComplete = () => {
+    const { currentRevision, updateRevision } = harness.client.find(StatefulSet, 'default/db')?.status ?? {};
+    return currentRevision === updateRevision;
+  };
+  await allReady(harness);
+  await setImage(harness, 'web:2');
+  assert.equal(isComplete(), false);
+
+  await harness.client.delete(Pod, { namespace: 'default', name: 'db-0' });
+  await harness.quiet();
+  await allReady(harness);
+  assert.equal(isComplete(), true);
+});
+
+test('a pod whose ordinal has a leading zero is not adopted', async (t) => {
+  const harness = await startHarness((deps) => [statefulSetController(deps)], {
+    prepare(client) {
+      client.seed(Pod, { metadata: { name: 'db-00', namespace: 'default', labels }, spec: podSpec });
+      client.seed(StatefulSet, db({ replicas: 1 }));
+    },
+  });
+  t.after(harness.stop);
+  assert.deepEqual(names(harness), ['db-0', 'db-00']);
+  assert.equal(harness.client.find(Pod, 'default/db-00')?.metadata.ownerReferences, undefined);
 });

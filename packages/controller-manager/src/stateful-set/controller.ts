@@ -7,7 +7,9 @@
  *   SS-1  at most one pod per ordinal: a pod is recreated only when its predecessor is gone (the name itself
  *         guarantees it)
  *   SS-2  OrderedReady handles one pod at a time, and only when all lower ordinals are available
- *   SS-3  an update goes from the highest ordinal down and never past an unhealthy pod
+ *   SS-3  a rolling update goes from the highest ordinal down, and deletes an available pod only while fewer
+ *         than `maxUnavailable` pods above the partition are unavailable
+ *   SS-4  with the Recreate strategy, no pod is created while a pod of an old revision exists
  */
 import {
   isStatus,
@@ -21,6 +23,7 @@ import {
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { claimer } from '../shared/claim.ts';
 import { type CachedRevision, revisionHistory, templateOf } from '../shared/history.ts';
 import { refOf } from '../shared/objects.ts';
@@ -46,7 +49,7 @@ const WORKERS = 5;
  */
 const RECHECK_MS = 60_000;
 
-export function statefulSetController(deps: ControllerDeps): ControllerSpec {
+export function statefulSetController(deps: ControllerDeps, gates = new FeatureGates([])): ControllerSpec {
   const { client, informers, events, clock } = deps;
   const sets = informers.of(StatefulSet);
   const pods = informers.of(Pod);
@@ -83,6 +86,12 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
   async function reconcile(key: ObjectKey): Promise<Result> {
     const set = sets.get(key);
     if (set === undefined) return done;
+    if (set.spec.updateStrategy?.type === 'Recreate' && !gates.enabled('StatefulSetRecreateStrategy')) {
+      const why = `statefulset ${key} uses Recreate strategy but feature gate StatefulSetRecreateStrategy is disabled`;
+      events.event(set, 'Warning', 'UnknownStrategy', why);
+      return done;
+    }
+
     const members = await claimPods(set, (pod) => matches(set, pod));
     const ofPods = new Set(members.map(revisionOfPod));
     const hasPods = ({ metadata }: CachedRevision) => ofPods.has(metadata.name);
@@ -91,7 +100,13 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
     const current = own.find(({ metadata }) => metadata.name === set.status?.currentRevision) ?? update;
     const names = { current: current.metadata.name, update: update.metadata.name };
 
-    const plan = planStatefulSet(set, members, names, clock.now());
+    const plan = planStatefulSet(
+      set,
+      members,
+      names,
+      clock.now(),
+      gates.enabled('MaxUnavailableStatefulSet'),
+    );
     const { status, nextCheckMs } = statefulStatus(set, members, names, clock.now());
     try {
       await carryOut(set, members, plan, (name) => (name === names.update ? update : current));
@@ -145,7 +160,7 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
         if (claim === undefined || owners === undefined) continue;
         const owned = { ...claim, metadata: { ...claim.metadata, ownerReferences: owners } };
         await ifThere(() => client.update(PersistentVolumeClaim, owned)).catch((error: unknown) => {
-          const what = `update Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name}`;
+          const what = `Update Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name}`;
           if (!isStatus(error, 'Conflict'))
             events.event(set, 'Warning', 'FailedUpdate', `${what} failed error: ${errorMessage(error)}`);
           throw error;
@@ -171,13 +186,19 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
     claim: NewObject<PersistentVolumeClaim>,
     pod: string,
   ): Promise<void> {
-    const what = `create Claim ${claim.metadata.name} Pod ${pod} in StatefulSet ${set.metadata.name}`;
+    const what = `Create Claim ${claim.metadata.name}`;
+    const whose = `Pod ${pod} in StatefulSet ${set.metadata.name}`;
     try {
       const created = await ifFree(() => client.create(PersistentVolumeClaim, claim));
-      if (created !== undefined) events.event(set, 'Normal', 'SuccessfulCreate', `${what} success`);
+      if (created !== undefined) events.event(set, 'Normal', 'SuccessfulCreate', `${what} ${whose} success`);
     } catch (error) {
       if (!isNamespaceTerminating(error))
-        events.event(set, 'Warning', 'FailedCreate', `${what} failed error: ${errorMessage(error)}`);
+        events.event(
+          set,
+          'Warning',
+          'FailedCreate',
+          `${what} for ${whose} failed error: ${errorMessage(error)}`,
+        );
       throw error;
     }
   }
@@ -188,7 +209,7 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
     revision: CachedRevision,
   ): Promise<void> {
     const name = podName(set, ordinal);
-    const what = `create Pod ${name} in StatefulSet ${set.metadata.name}`;
+    const what = `Create Pod ${name} in StatefulSet ${set.metadata.name}`;
     try {
       const leaving = await createClaims(set, ordinal);
       // The reconcile is retried later.
@@ -204,7 +225,7 @@ export function statefulSetController(deps: ControllerDeps): ControllerSpec {
   }
 
   async function removeMember(set: CachedStatefulSet, pod: CachedPod): Promise<void> {
-    const what = `delete Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name}`;
+    const what = `Delete Pod ${pod.metadata.name} in StatefulSet ${set.metadata.name}`;
     try {
       await client.delete(Pod, refOf(pod), { preconditions: { uid: pod.metadata.uid } });
     } catch (error) {

@@ -21,13 +21,19 @@ const cases: readonly {
   readonly parallel?: boolean;
   readonly max?: number | string;
   readonly partition?: number;
+  /** Whether MaxUnavailableStatefulSet is on. */
+  readonly hasFeature?: boolean;
 }[] = [
   { pods: 'ooo', want: ['db-2'] },
   { pods: 'oon', want: ['db-1'] },
   { pods: 'ooN', want: [] },
   { pods: 'oon', partition: 2, want: [] },
   { pods: 'Ooo', want: [] },
-  { pods: 'Ooo', parallel: true, want: ['db-2'] },
+  { pods: 'Ooo', parallel: true, want: ['db-0'] },
+  { pods: 'Ooo', parallel: true, hasFeature: false, want: ['db-2'] },
+  { pods: 'ooooo', max: 2, hasFeature: false, want: ['db-4'] },
+  { pods: 'Ooo', parallel: true, partition: 1, want: ['db-2'] },
+  { pods: 'oooooo', max: '50%', partition: 2, want: ['db-5', 'db-4'] },
   { pods: 'ooN', parallel: true, want: [] },
   { pods: 'ooooo', max: 2, want: ['db-4', 'db-3'] },
   { pods: 'ooooo', max: '39%', want: ['db-4'] },
@@ -36,7 +42,7 @@ const cases: readonly {
   { pods: 'oOoNn', max: 2, parallel: true, want: ['db-1'] },
   { pods: 'OOOoo', max: 1, parallel: true, want: ['db-2', 'db-1', 'db-0'] },
 ];
-for (const { pods, want, parallel = false, max, partition = 0 } of cases) {
+for (const { pods, want, parallel = false, max, partition = 0, hasFeature = true } of cases) {
   const how = [parallel ? 'parallel' : 'in order', max === undefined ? '' : `maxUnavailable ${max}`].join(
     ' ',
   );
@@ -55,7 +61,7 @@ for (const { pods, want, parallel = false, max, partition = 0 } of cases) {
     const members = pods
       .split('')
       .map((letter, ordinal) => pod(ordinal, letter.toLowerCase(), letter === letter.toLowerCase()));
-    const { remove } = planStatefulSet(set, members, { current: 'o', update: 'n' }, 0);
+    const { remove } = planStatefulSet(set, members, { current: 'o', update: 'n' }, 0, hasFeature);
     assert.deepEqual(
       remove.map(({ metadata }) => metadata.name),
       want,

@@ -1,12 +1,15 @@
+/** Decides which pods of a StatefulSet to create and delete, and computes its status. Pure. */
 import {
+  getCondition,
   isPodActive,
   isPodReady,
   isPodTerminal,
   isTerminating,
   scaledValue,
+  setCondition,
   type StatefulSetStatus,
 } from '@kubelab/api';
-import { assert } from '@kubelab/component-base';
+import { assert, rfc3339 } from '@kubelab/component-base';
 import { conditionsOf } from '../shared/objects.ts';
 import { msUntilAvailable, type CachedPod } from '../shared/pods.ts';
 import { ordinalOf, revisionOfPod, type CachedStatefulSet } from './pod.ts';
@@ -39,9 +42,17 @@ export function planStatefulSet(
   pods: readonly CachedPod[],
   revisions: Revisions,
   nowMs: number,
+  usesMaxUnavailable = true,
 ): StatefulPlan {
   const none: StatefulPlan = { create: [], remove: [] };
   if (set.metadata.deletionTimestamp !== undefined) return none;
+
+  // SS-4: Recreate deletes all old pods at once, whatever their health, and waits until they are gone.
+  if (set.spec.updateStrategy?.type === 'Recreate') {
+    const old = pods.filter((pod) => revisionOfPod(pod) !== revisions.update);
+    if (old.length > 0) return { create: [], remove: old.filter((pod) => !isTerminating(pod)) };
+  }
+
   const inOrder = set.spec.podManagementPolicy !== 'Parallel';
   const { members, surplus } = split(set, pods);
   const minReadySeconds = set.spec.minReadySeconds ?? 0;
@@ -67,8 +78,10 @@ export function planStatefulSet(
     plan.remove.push(pod);
     if (inOrder) return assertOneAtATime(plan);
   }
-  if (plan.create.length === 0) plan.remove.push(...nextToUpdate(set, members, revisions, isHealthy));
-  return plan;
+  if (plan.create.length > 0) return plan;
+
+  const outdated = nextToUpdate(set, members, revisions, isHealthy, usesMaxUnavailable);
+  return { create: [], remove: [...new Set([...plan.remove, ...outdated])] };
 }
 
 function assertOneAtATime(plan: StatefulPlan): StatefulPlan {
@@ -108,40 +121,41 @@ function partition(set: CachedStatefulSet): number {
   return (set.spec.ordinals?.start ?? 0) + (set.spec.updateStrategy?.rollingUpdate?.partition ?? 0);
 }
 
-function revisionFor(set: CachedStatefulSet, ordinal: number, revisions: Revisions): string {
-  const isRolling = set.spec.updateStrategy?.type !== 'OnDelete';
-  return isRolling && ordinal < partition(set) ? revisions.current : revisions.update;
+function isRolling(set: CachedStatefulSet): boolean {
+  return (set.spec.updateStrategy?.type ?? 'RollingUpdate') === 'RollingUpdate';
 }
 
-/**
- * SS-3: a rolling update proceeds from the highest ordinal down, and never skips an unhealthy pod. It updates
- * one pod at a time, unless `maxUnavailable` allows more.
- */
+function revisionFor(set: CachedStatefulSet, ordinal: number, revisions: Revisions): string {
+  return isRolling(set) && ordinal < partition(set) ? revisions.current : revisions.update;
+}
+
+/** Returns the pods that a rolling update replaces next (SS-3). */
 function nextToUpdate(
   set: CachedStatefulSet,
   members: readonly Member[],
   revisions: Revisions,
   isHealthy: (pod: CachedPod) => boolean,
+  usesMaxUnavailable: boolean,
 ): CachedPod[] {
-  const { type, rollingUpdate } = set.spec.updateStrategy ?? {};
-  if (type === 'OnDelete') return [];
+  if (!isRolling(set)) return [];
   const isUnavailable = ({ pod }: Member) => pod === undefined || !isHealthy(pod);
-  const isOutdated = ({ ordinal, pod }: Member) =>
-    ordinal >= partition(set) &&
-    pod !== undefined &&
-    !isTerminating(pod) &&
-    revisionOfPod(pod) !== revisions.update;
-  const highestFirst = members.toReversed();
-  const maxUnavailable = rollingUpdate?.maxUnavailable;
-  if (maxUnavailable === undefined) {
+  const isOutdated = ({ pod }: Member) =>
+    pod !== undefined && !isTerminating(pod) && revisionOfPod(pod) !== revisions.update;
+  const highestFirst = members.filter(({ ordinal }) => ordinal >= partition(set)).toReversed();
+
+  // Without the feature, the update replaces one pod at a time and waits for each unhealthy pod above it.
+  if (!usesMaxUnavailable) {
     const next = highestFirst.find((member) => isOutdated(member) || isUnavailable(member));
     return next !== undefined && isOutdated(next) ? podsOf([next]) : [];
   }
-  const most = Math.max(1, scaledValue(maxUnavailable, set.spec.replicas ?? 1, 'down') ?? 1);
-  const budget = Math.max(0, most - members.filter(isUnavailable).length);
+
+  const maxUnavailable = set.spec.updateStrategy?.rollingUpdate?.maxUnavailable ?? 1;
+  const most = Math.max(1, scaledValue(maxUnavailable, highestFirst.length, 'down') ?? 1);
+  const budget = Math.max(0, most - highestFirst.filter(isUnavailable).length);
+
+  // Only with `Parallel` does an update get here with unavailable pods. They are replaced regardless of the
+  // budget, because that costs no availability.
   const outdated = highestFirst.filter(isOutdated);
-  if (set.spec.podManagementPolicy !== 'Parallel') return podsOf(outdated.slice(0, budget));
-  // Unavailable pods are replaced regardless of the budget, because that costs no availability.
   const working = outdated.filter((member) => !isUnavailable(member));
   return podsOf([...outdated.filter(isUnavailable), ...working.slice(0, budget)]);
 }
@@ -173,11 +187,7 @@ export function statefulStatus(
   const wanted = set.spec.replicas ?? 1;
   // A rollout is complete when every pod has the new revision and is ready. The new revision then becomes the
   // current one.
-  const isOver =
-    set.spec.updateStrategy?.type !== 'OnDelete' &&
-    updated === wanted &&
-    present.length === wanted &&
-    ready.length === wanted;
+  const isOver = updated === wanted && present.length === wanted && ready.length === wanted;
   const currentRevision = isOver ? revisions.update : revisions.current;
   const status: StatefulSetStatus = {
     observedGeneration: set.metadata.generation ?? 0,
@@ -189,7 +199,36 @@ export function statefulStatus(
     currentRevision,
     updateRevision: revisions.update,
     collisionCount: set.status?.collisionCount ?? 0,
-    ...conditionsOf(set),
+    ...recreateConditions(set, present, revisions, isOver, nowMs),
   };
   return pending.length === 0 ? { status } : { status, nextCheckMs: Math.min(...pending) };
+}
+
+/** Returns the set's conditions. Only the Recreate strategy has one, which shows the phase of an update. */
+function recreateConditions(
+  set: CachedStatefulSet,
+  pods: readonly CachedPod[],
+  revisions: Revisions,
+  isOver: boolean,
+  nowMs: number,
+): Pick<StatefulSetStatus, 'conditions'> {
+  const kept = conditionsOf(set);
+  if (set.spec.updateStrategy?.type !== 'Recreate') return kept;
+  const progressing = (status: string, reason: string, message: string) => ({
+    conditions: setCondition(
+      kept.conditions,
+      { type: 'Progressing', status, reason, message },
+      rfc3339(nowMs),
+    ),
+  });
+
+  if (pods.some((pod) => revisionOfPod(pod) !== revisions.update))
+    return progressing('True', 'RecreateInProgress', 'Deleting old revision pods');
+
+  const isUpdating = revisions.current !== revisions.update;
+  if (isOver && (isUpdating || getCondition(kept.conditions, 'Progressing') !== undefined))
+    return progressing('False', 'RecreateCompleted', 'All pods recreated successfully');
+  return isUpdating
+    ? progressing('True', 'RecreateInProgress', 'Waiting for new-revision pods to be created')
+    : kept;
 }

@@ -25,7 +25,7 @@ export function podName(set: CachedStatefulSet, ordinal: number): string {
 export function ordinalOf(set: CachedStatefulSet, pod: CachedPod): number | undefined {
   const prefix = `${set.metadata.name}-`;
   const text = pod.metadata.name.startsWith(prefix) ? pod.metadata.name.slice(prefix.length) : '';
-  return /^\d+$/.test(text) ? Number(text) : undefined;
+  return /^(0|[1-9]\d*)$/.test(text) ? Number(text) : undefined;
 }
 
 export function revisionOfPod(pod: CachedPod): string {

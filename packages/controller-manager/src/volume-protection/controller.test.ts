@@ -1,6 +1,14 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
-import { PersistentVolume, PersistentVolumeClaim, Pod, VolumeAttributesClass } from '@kubelab/api';
+import { type TestContext, test } from 'node:test';
+import {
+  getCondition,
+  PersistentVolume,
+  PersistentVolumeClaim,
+  Pod,
+  VolumeAttributesClass,
+} from '@kubelab/api';
+import { rfc3339 } from '@kubelab/component-base';
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { startHarness } from '../testing/harness.ts';
 import {
   attributesClassProtectionController,
@@ -93,4 +101,51 @@ test('claims that are deleted together share one live list of pods, which finds 
     ['data-7'],
   );
   assert.ok(lists.mock.callCount() <= 2, `${lists.mock.callCount()} lists`);
+});
+
+async function startWithClaims(t: TestContext, gates: readonly string[] = []) {
+  const harness = await startHarness((deps) => [claimProtectionController(deps, new FeatureGates(gates))], {
+    prepare(fake) {
+      for (const [name, phase] of Object.entries({ data: 'Bound', waiting: 'Pending' }))
+        fake.seed(PersistentVolumeClaim, {
+          metadata: { name, namespace: 'default' },
+          spec: {},
+          status: { phase },
+        });
+    },
+  });
+  t.after(harness.stop);
+  const unused = (name: string) =>
+    getCondition(harness.client.find(PersistentVolumeClaim, `default/${name}`)?.status?.conditions, 'Unused');
+  return { ...harness, unused };
+}
+
+test("a bound claim's Unused condition shows since when no pod has needed it", async (t) => {
+  const { client, clock, pass, quiet, unused } = await startWithClaims(t);
+  assert.deepEqual([unused('data')?.reason, unused('waiting')], ['NoPodsUsingPVC', undefined]);
+
+  const volumes = [{ name: 'v', persistentVolumeClaim: { claimName: 'data' } }];
+  for (const name of ['a', 'b'])
+    await client.create(Pod, { metadata: { name, namespace: 'default' }, spec: { containers: [], volumes } });
+  await pass(60_000);
+  assert.equal(unused('data')?.status, 'False');
+
+  await client.delete(Pod, { namespace: 'default', name: 'a' });
+  await pass(60_000);
+  assert.equal(unused('data')?.status, 'False');
+
+  const finished = rfc3339(clock.now());
+  client.mutate(Pod, 'default/b', (pod) => {
+    pod.status = { phase: 'Succeeded' };
+  });
+  await quiet();
+  await pass(60_000);
+  await client.delete(Pod, { namespace: 'default', name: 'b' });
+  await quiet();
+  assert.deepEqual([unused('data')?.status, unused('data')?.lastTransitionTime], ['True', finished]);
+});
+
+test('without its feature gate, a claim gets no Unused condition', async (t) => {
+  const { unused } = await startWithClaims(t, ['PersistentVolumeClaimUnusedSinceTime=false']);
+  assert.equal(unused('data'), undefined);
 });

@@ -6,12 +6,14 @@
  * Reads: persistentvolumeclaims, persistentvolumes, pods (cache; pods are listed from the API server before a
  * claim is released).
  *
- * Writes: finalizers of persistentvolumeclaims, persistentvolumes, volumeattributesclasses.
+ * Writes: finalizers of persistentvolumeclaims, persistentvolumes, volumeattributesclasses;
+ * persistentvolumeclaims/status (`unused-condition.ts`).
  */
 import {
   claimNamesOf,
   isTerminating,
   type KubeObject,
+  objectKey,
   PersistentVolume,
   PersistentVolumeClaim,
   Pod,
@@ -19,11 +21,13 @@ import {
   VolumeAttributesClass,
 } from '@kubelab/api';
 import { type ControllerDeps, type ControllerSpec, done, type KubeClient } from '@kubelab/client';
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { indexByClaim } from '../shared/claim-index.ts';
 import type { Cached } from '../shared/objects.ts';
 import { restAfterListing } from '../shared/rest.ts';
 import { enqueueSelf, onAny, onLatest } from '../shared/watching.ts';
 import { ifThere } from '../shared/writes.ts';
+import { updateUnusedCondition } from './unused-condition.ts';
 
 const WAITING = 'waiting-for-release';
 const CLAIM_FINALIZER = 'kubernetes.io/pvc-protection';
@@ -31,9 +35,14 @@ const VOLUME_FINALIZER = 'kubernetes.io/pv-protection';
 const CLASS_FINALIZER = 'kubernetes.io/vac-protection';
 
 /**
- * The queue's keys are namespaces, so that one live list of pods serves all of a namespace's deleted claims.
+ * Deleted claims are queued by namespace, so that one live list of pods serves all of a namespace's claims.
+ * A claim's own key is queued to update its `Unused` condition.
  */
-export function claimProtectionController({ client, informers }: ControllerDeps): ControllerSpec {
+export function claimProtectionController(
+  deps: ControllerDeps,
+  gates = new FeatureGates([]),
+): ControllerSpec {
+  const { client, informers } = deps;
   const claims = informers.of(PersistentVolumeClaim);
   const pods = informers.of(Pod);
   const podsOf = indexByClaim(pods);
@@ -55,8 +64,21 @@ export function claimProtectionController({ client, informers }: ControllerDeps)
         if (claimNamesOf(pod).some((name) => isWaiting(claims.get(`${namespace}/${name}`))))
           collect(namespace);
       });
+
+      if (!gates.enabled('PersistentVolumeClaimUnusedSinceTime')) return;
+      onLatest(claims, (claim) => enqueue(objectKey(claim)));
+      onLatest(pods, (pod) => {
+        for (const name of claimNamesOf(pod)) enqueue(`${pod.metadata.namespace}/${name}`);
+      });
     },
-    async reconcile(namespace) {
+    async reconcile(key) {
+      if (key.includes('/')) {
+        const claim = claims.get(key);
+        if (claim !== undefined) await updateUnusedCondition(deps, claim, podsOf(claim));
+        return done;
+      }
+
+      const namespace = key;
       const candidates = claims.byIndex(WAITING, namespace).filter(seemsUnused);
       if (candidates.length === 0) return done;
       // List the pods from the API server, because a pod that uses a claim may not be in the cache yet. The

@@ -72,7 +72,7 @@ const CONTROLLERS: Readonly<Record<string, string>> = {
   'serviceaccount-token': 'service-account-tokens/controller',
   statefulset: 'stateful-set/controller',
   'storage-class-installer': 'storage-class/controller',
-  'storage-version-migrator': 'storage-version-migrator/controller',
+  'storage-version-migrator': 'optional/storage-migration/controller',
   'taint-eviction-controller': 'taint-eviction/controller',
   'token-cleaner-controller': 'bootstrap-tokens/cleaner',
   'ttl-after-finished': 'ttl-after-finished/controller',

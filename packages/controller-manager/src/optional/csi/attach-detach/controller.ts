@@ -71,9 +71,9 @@ export function attachDetachController({ client, informers, events, clock }: Con
     });
     if (seen !== undefined) await updateVolumesAttached(seen);
     for (const { volume, node: other, pod } of plan.blocked) {
-      const why = `Volume is already exclusively attached to one node (${other}) and can't be attached to another`;
+      const why = `Volume is already exclusively attached to one node (${other}), waiting on detach before it can be attached to another node`;
       // ATTACH-1
-      events.event(pod, 'Warning', 'FailedAttachVolume', `Multi-Attach error for volume "${volume}" ${why}`);
+      events.event(pod, 'Warning', 'FailedAttachVolume', `Waiting for detach for volume "${volume}" ${why}`);
     }
     await allOrThrow([
       ...plan.create.map(({ name, volume, driver }) =>
