@@ -21,6 +21,7 @@ const CLUSTER_SCOPED = [
   NAMESPACES,
   kinds.VOLUMES,
   kinds.STORAGE_CLASSES,
+  kinds.TRUST_BUNDLES,
   kinds.INGRESS_CLASSES,
   kinds.API_SERVICES,
   kinds.DEFINITIONS,

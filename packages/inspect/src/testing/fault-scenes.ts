@@ -157,6 +157,24 @@ const database = [
   }),
 ];
 
+const SIGNER = 'example.com/signer';
+const BUNDLE = make(kinds.TRUST_BUNDLES, 'example.com:signer:live', { spec: { signerName: SIGNER } });
+const POD_CERTIFICATE = { podCertificate: { signerName: SIGNER } };
+
+/** A pod that cannot mount a projected volume with this source. */
+function projecting(source: object, others: readonly Stored[], message = 'any'): Scene {
+  const spec = { volumes: [{ name: 'v', projected: { sources: [source] } }] };
+  const container = { volumeMounts: [{ name: 'v', mountPath: '/v' }] };
+  const pod = one('a', { spec, container, status: waiting('ContainerCreating') });
+  return scene('Pod/a-0', pod, event('a-0', 'FailedMount', message), others);
+}
+
+function certificateRequest(name: string, secondsAgo: number, type?: string): Stored {
+  const status = type && conditions(type, 'True', { reason: 'Policy', message: 'not for this account' });
+  const spec = { signerName: SIGNER, podUID: 'Poda-0' };
+  return make(kinds.POD_CERTIFICATE_REQUESTS, name, { spec, status }, { creationTimestamp: ago(secondsAgo) });
+}
+
 export const FAULT_SCENES: Record<string, Scene> = {
   'a working application': scene('front-0 --to http://a', front(), one('a')),
   'a crash': scene('Service/a', one('a', { status: CRASHED, pod: logs('panic: no config', 6) })),
@@ -214,6 +232,32 @@ export const FAULT_SCENES: Record<string, Scene> = {
   'a container that cannot start, while the host has another image': nginx(
     waiting('RunContainerError', 'exec: "serve": executable file not found in $PATH'),
     event('a-0', 'HostImageDiffers', 'The host has a different image "nginx"'),
+  ),
+  'a misspelled trust bundle': projecting({ clusterTrustBundle: { name: 'example.com:signer:life' } }, [
+    BUNDLE,
+  ]),
+  'a signer without trust bundles': projecting(
+    { clusterTrustBundle: { signerName: 'example.com/other', labelSelector: {} } },
+    [BUNDLE],
+  ),
+  'trust bundles without a selector': projecting({ clusterTrustBundle: { signerName: SIGNER } }, [BUNDLE]),
+  'trust bundles with other labels': projecting(
+    { clusterTrustBundle: { signerName: SIGNER, labelSelector: { matchLabels: { a: 'b' } } } },
+    [BUNDLE],
+  ),
+  'a trust bundle that exists, and another mount error': projecting(
+    { clusterTrustBundle: { signerName: SIGNER, labelSelector: {} } },
+    [BUNDLE],
+  ),
+  'a pod certificate without a signer, after an earlier denial': projecting(POD_CERTIFICATE, [
+    certificateRequest('old', 600, 'Denied'),
+    certificateRequest('new', 60),
+  ]),
+  'a denied pod certificate': projecting(POD_CERTIFICATE, [certificateRequest('req', 60, 'Denied')]),
+  'a failed pod certificate whose request was deleted': projecting(
+    POD_CERTIFICATE,
+    [],
+    'PodCertificateRequest was permanently failed: reason="NoKey" message=""',
   ),
   'a long download after a failed mount': nginx(
     waiting('ContainerCreating'),

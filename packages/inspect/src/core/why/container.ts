@@ -302,7 +302,10 @@ function probeKill(own: Facts<Pod>) {
  * Explains problems that block the whole pod before any container is created. They are only reported in
  * events.
  */
-function whyNotCreated(facts: Facts<Pod>, { state }: ContainerStatus): Explanation | undefined {
+function whyNotCreated(
+  facts: Facts<Pod> & { noCertificates?: Explanation | undefined },
+  { state }: ContainerStatus,
+): Explanation | undefined {
   // After a restart of its node, a container stays terminated until the pod has its volumes and a sandbox.
   const lacksSandbox =
     getCondition(facts.object?.status?.conditions, 'PodReadyToStartContainers')?.status === 'False';
@@ -318,6 +321,11 @@ function whyNotCreated(facts: Facts<Pod>, { state }: ContainerStatus): Explanati
   // If the kubelet has gone on to pull a container's image or to create it, the problem is resolved.
   const hasImageVolume = facts.object?.spec.volumes?.some(({ image }) => image !== undefined);
   const event = findEvent(facts, [...Object.keys(needs), 'Created', ...(hasImageVolume ? [] : ['Pulling'])]);
+  if (
+    facts.noCertificates !== undefined &&
+    (event === undefined ? lacksSandbox : event.reason === 'FailedMount')
+  )
+    return facts.noCertificates;
   const [cause, what] = needs[event?.reason ?? ''] ?? [];
   if (cause === undefined) return undefined;
   const answer = `Pod ${facts.subject.name} does not start because ${what}.`;

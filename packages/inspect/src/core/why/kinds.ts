@@ -47,6 +47,12 @@ export const JOBS = builtIn('batch', 'jobs', 'Job');
 export const CRON_JOBS = builtIn('batch', 'cronjobs', 'CronJob');
 export const BUDGETS = builtIn('policy', 'poddisruptionbudgets', 'PodDisruptionBudget');
 export const PRIORITY_CLASSES = builtIn('scheduling.k8s.io', 'priorityclasses', 'PriorityClass');
+export const TRUST_BUNDLES = builtIn('certificates.k8s.io', 'clustertrustbundles', 'ClusterTrustBundle');
+export const POD_CERTIFICATE_REQUESTS = builtIn(
+  'certificates.k8s.io',
+  'podcertificaterequests',
+  'PodCertificateRequest',
+);
 export const LEASES = builtIn('coordination.k8s.io', 'leases', 'Lease');
 export const SLICES = builtIn('discovery.k8s.io', 'endpointslices', 'EndpointSlice');
 export const STORAGE_CLASSES = builtIn('storage.k8s.io', 'storageclasses', 'StorageClass');

@@ -43,6 +43,7 @@ import { restrictionOf } from './network-policy.ts';
 import { isSilent, lostNodeStep, whyNotReady } from './node.ts';
 import { isFlapping, isPlannedExit, lossWarning, RECENT_MS, runMsOf, START_MS, statusesOf } from './pods.ts';
 import { gatherPrograms, type Programs, withPrograms } from './program.ts';
+import { whyNoCertificates } from './projected-certificates.ts';
 import { gatherRecentChanges, type RecentChanges, withRecentChanges } from './recent-changes.ts';
 import { type Known, type Lookup, type Rules, subjectOf } from './rules.ts';
 import { gatherUnscheduled, type Unscheduled, whyUnscheduled } from './scheduling.ts';
@@ -65,6 +66,7 @@ interface Related extends Unscheduled, Programs {
   noHeartbeat: Explanation | undefined;
   recent: RecentChanges | undefined;
   similar: Awaited<ReturnType<typeof gatherSimilar>>;
+  noCertificates: Explanation | undefined;
   policies: readonly NetworkPolicy[] | undefined;
 }
 
@@ -91,6 +93,7 @@ export const podRules: Rules<Pod, Related> = {
       ...read,
       recent,
       similar,
+      noCertificates: isPodReady(pod) ? undefined : await look.optional(whyNoCertificates(pod, look)),
       owner,
       policies,
       noHeartbeat:
