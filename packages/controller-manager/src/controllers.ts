@@ -86,10 +86,13 @@ export const controllers: readonly Registration[] = [
   },
   {
     name: 'serviceaccount-token-controller',
-    make: (deps, { serviceAccountKey, rootCa }) =>
+    make: (deps, { flags, serviceAccountKey, rootCa }) =>
       serviceAccountKey === undefined
         ? undefined
-        : tokensController(deps, { signer: new TokenSigner(serviceAccountKey), rootCa }),
+        : tokensController(deps, {
+            signer: new TokenSigner(serviceAccountKey, new FeatureGates(flags['feature-gates'])),
+            rootCa,
+          }),
   },
   { name: 'clusterrole-aggregation-controller', make: clusterRoleAggregationController },
   {

@@ -16,6 +16,17 @@ export interface KubeletFlagSpec extends FlagSpec {
   readonly field?: string;
 }
 
+export const KEY_ALGORITHMS = [
+  'ECDSA-P256',
+  'ECDSA-P384',
+  'RSA-2048',
+  'RSA-3072',
+  'RSA-4096',
+  'ML-DSA-44',
+  'ML-DSA-65',
+  'ML-DSA-87',
+];
+
 export const kubeletFlags = {
   'config-dir': {
     type: 'string',
@@ -107,6 +118,18 @@ export const kubeletFlags = {
     default: true,
     field: 'rotateCertificates',
     description: 'renew the kubelet’s client certificate before it expires',
+  },
+  'client-certificate-key-algorithm': {
+    type: 'string',
+    default: 'ECDSA-P256',
+    field: 'clientCertificateKeyAlgorithm',
+    description: `the key of a requested client certificate: ${KEY_ALGORITHMS.join(', ')}`,
+  },
+  'server-certificate-key-algorithm': {
+    type: 'string',
+    default: 'ECDSA-P256',
+    field: 'serverCertificateKeyAlgorithm',
+    description: 'the key of a requested serving certificate, with the same choices',
   },
 
   // The kubelet's HTTP server

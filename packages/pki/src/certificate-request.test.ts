@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
-import { KeyObject, webcrypto, X509Certificate } from 'node:crypto';
+import { createPrivateKey, KeyObject, webcrypto, X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import { x509Library } from '@kubelab/api/x509';
-import { issueCertificate } from './authority.ts';
+import { certificatePem, issueCertificate, namePart } from './authority.ts';
 import { signCertificateRequest } from './certificate-request.ts';
-import { privatePem } from './keys.ts';
+import * as der from './der.ts';
+import { generateKeys, privatePem } from './keys.ts';
 import { createCertificateRequest } from './new-request.ts';
 
 const ALGORITHMS = {
@@ -42,3 +43,18 @@ for (const [type, signingAlgorithm] of Object.entries(ALGORITHMS)) {
       assert.deepEqual([cert.checkIssued(ca), cert.verify(ca.publicKey)], [true, true]);
   });
 }
+
+test('an ML-DSA CA signs a request with an ML-DSA key', async () => {
+  const nowMs = Date.now();
+  const own = { name: der.sequence(namePart('commonName', 'own')), ...(await generateKeys('MLDSA87')) };
+  const cert = certificatePem(own, own, der.sequence(der.time(nowMs), der.time(nowMs + 60_000)), []);
+  const authority = { cert, key: privatePem(own.privateKey) };
+  const { request, key } = await createCertificateRequest({ commonName: 'user' }, 'MLDSA65');
+
+  const signed = await signCertificateRequest(authority, request, { usages: [], validMs: 60_000, nowMs });
+  const issued = await issueCertificate(authority, { commonName: 'user', usages: ['client'] }, nowMs);
+  for (const pem of [signed, issued.cert]) assert.ok(new X509Certificate(pem).verify(own.publicKey));
+  assert.ok(new X509Certificate(signed).checkPrivateKey(createPrivateKey(key)));
+  // Go only reads an ML-DSA key that consists of its 32-byte seed.
+  assert.equal(Buffer.from(key.replaceAll(/-----.*-----/g, ''), 'base64').length, 54);
+});

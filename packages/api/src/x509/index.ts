@@ -5,3 +5,4 @@ export {
 } from './certificate-request.ts';
 export { x509Library } from './library.ts';
 export { pemBlocks } from './pem.ts';
+export { checkTokenKey, tokenAlgorithm } from './token-key.ts';

@@ -1,4 +1,6 @@
+import { createPrivateKey } from 'node:crypto';
 import { readFileSync } from 'node:fs';
+import { checkTokenKey } from '@kubelab/api/x509';
 import type { Context } from '../context.ts';
 import { Authenticator } from '../contracts/authenticator.ts';
 import type { ApiServerFlags } from '../flags.ts';
@@ -16,6 +18,7 @@ export function createAuthenticator(context: Context<ApiServerFlags> & Storage) 
   const issuers = flags['service-account-issuer'];
   const audiences = flags['api-audiences'] ?? issuers;
   const signingKey = readFileSync(flags['service-account-signing-key-file']);
+  checkTokenKey(createPrivateKey(signingKey), context.features);
   const publicKeys = flags['service-account-key-file'].map((path) => readFileSync(path));
   const tokens = new ServiceAccountTokens({ ...context, issuers, signingKey, publicKeys });
 

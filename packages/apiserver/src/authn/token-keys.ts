@@ -1,7 +1,6 @@
 import { createHash, type KeyObject } from 'node:crypto';
 import type { JWTPayload } from 'jose';
-
-export type Algorithm = 'RS256' | 'ES256' | 'ES384' | 'ES512';
+import { tokenAlgorithm } from '@kubelab/api/x509';
 
 /** The allowed clock skew between this server and the token's issuer, as in upstream. */
 const LEEWAY_SECONDS = 60;
@@ -9,26 +8,12 @@ const LEEWAY_SECONDS = 60;
 export interface VerificationKey {
   readonly id: string;
   readonly key: KeyObject;
-  readonly algorithm: Algorithm;
+  readonly algorithm: string;
 }
 
 export function verificationKey(key: KeyObject): VerificationKey {
   const der = key.export({ type: 'spki', format: 'der' });
-  return { id: createHash('sha256').update(der).digest('base64url'), key, algorithm: algorithmOf(key) };
-}
-
-function algorithmOf(key: KeyObject): Algorithm {
-  if (key.asymmetricKeyType === 'rsa') return 'RS256';
-  switch (key.asymmetricKeyDetails?.namedCurve) {
-    case 'prime256v1':
-      return 'ES256';
-    case 'secp384r1':
-      return 'ES384';
-    case 'secp521r1':
-      return 'ES512';
-    default:
-      throw new Error('service account keys must be RSA or ECDSA');
-  }
+  return { id: createHash('sha256').update(der).digest('base64url'), key, algorithm: tokenAlgorithm(key) };
 }
 
 /**

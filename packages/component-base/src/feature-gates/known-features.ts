@@ -67,6 +67,7 @@ const EFFECTS: Readonly<Partial<Record<Feature, string>>> = {
   RestartAllContainersOnContainerExits: 'running pods that have a `RestartAllContainers` rule',
   SELinuxMount: 'accepting `seLinuxChangePolicy: MountOption`',
   ServiceAccountNodeAudienceRestriction: "limiting kubelets' token requests to their pods' audiences",
+  ServiceAccountTokenMLDSA: 'signing service account tokens with an ML-DSA key',
   StatefulSetRecreateStrategy: 'the `Recreate` strategy of StatefulSets',
   StorageVersionMigrator: 'the `storagemigration.k8s.io` controller',
   WatchList: 'streaming lists (`sendInitialEvents`)',

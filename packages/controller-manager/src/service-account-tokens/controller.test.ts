@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { generateKeyPairSync, verify } from 'node:crypto';
 import { test } from 'node:test';
 import { Secret, ServiceAccount } from '@kubelab/api';
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { startHarness } from '../testing/harness.ts';
 import { tokensController, TokenSigner } from './controller.ts';
 
@@ -56,4 +57,16 @@ test("an ECDSA key signs tokens with its curve's algorithm", () => {
       verify(`sha${bits}`, Buffer.from(`${header}.${claims}`), key, Buffer.from(signature, 'base64url')),
     );
   }
+});
+
+test('an ML-DSA key signs tokens only if its feature gate is enabled', () => {
+  const { privateKey, publicKey } = generateKeyPairSync('ml-dsa-65');
+  const pem = privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
+  assert.throws(() => new TokenSigner(pem), /needs the feature gate ServiceAccountTokenMLDSA/);
+
+  const signer = new TokenSigner(pem, new FeatureGates(['ServiceAccountTokenMLDSA=true']));
+  const metadata = { name: 'robot', uid: 'u', resourceVersion: '1', creationTimestamp: '' };
+  const [header = '', claims, signature = ''] = signer.sign({ metadata }, 's').split('.');
+  assert.ok(Buffer.from(header, 'base64url').includes('"ML-DSA-65"'));
+  assert.ok(verify(null, Buffer.from(`${header}.${claims}`), publicKey, Buffer.from(signature, 'base64url')));
 });

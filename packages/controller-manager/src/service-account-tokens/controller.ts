@@ -7,7 +7,9 @@
  * Writes: secrets.
  */
 import { Secret, ServiceAccount } from '@kubelab/api';
+import { checkTokenKey, tokenAlgorithm } from '@kubelab/api/x509';
 import { type ControllerDeps, type ControllerSpec, done } from '@kubelab/client';
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import type { Cached } from '../shared/objects.ts';
 import { enqueueSelf, onAny } from '../shared/watching.ts';
 import { deleteSeen, ifThere } from '../shared/writes.ts';
@@ -73,24 +75,22 @@ export function tokensController(
 }
 
 /**
- * Signs tokens with the cluster's service-account key (RSA or ECDSA, PEM). Throws if the text is not such a
+ * Signs tokens with the cluster's service-account key (RSA, ECDSA or ML-DSA, PEM). Throws if the text is not such a
  * key.
  */
 export class TokenSigner {
   readonly #key: KeyObject;
-  readonly #hashBits: number;
+  readonly #hash: string | null;
   readonly #header: string;
 
-  constructor(pem: string) {
+  constructor(pem: string, features = new FeatureGates([])) {
     this.#key = createPrivateKey(pem);
+    checkTokenKey(this.#key, features);
     const der = createPublicKey(this.#key).export({ type: 'spki', format: 'der' });
     const kid = createHash('sha256').update(der).digest('base64url');
-    this.#hashBits =
-      { secp384r1: 384, secp521r1: 512 }[this.#key.asymmetricKeyDetails?.namedCurve ?? ''] ?? 256;
-    this.#header = encode({
-      alg: this.#key.asymmetricKeyType === 'rsa' ? 'RS256' : `ES${this.#hashBits}`,
-      kid,
-    });
+    const alg = tokenAlgorithm(this.#key);
+    this.#hash = alg.startsWith('ML-DSA') ? null : `sha${alg.slice(2)}`;
+    this.#header = encode({ alg, kid });
   }
 
   /** Signs a legacy token. It does not expire, and is valid as long as its Secret exists. */
@@ -106,7 +106,7 @@ export class TokenSigner {
     };
     const text = `${this.#header}.${encode(claims)}`;
     const key = { key: this.#key, dsaEncoding: 'ieee-p1363' as const };
-    return `${text}.${sign(`sha${this.#hashBits}`, Buffer.from(text), key).toString('base64url')}`;
+    return `${text}.${sign(this.#hash, Buffer.from(text), key).toString('base64url')}`;
   }
 }
 

@@ -32,7 +32,13 @@ suite('kubelet certificates', async () => {
     const client = new FakeKubeClient({ clock: realClock });
     const authority = await createAuthority('ca', Date.now());
     const path = join(folder, 'client.pem');
-    const wanted = { path, signerName: 'signer', usage: 'client auth', nodeName: 'n1' } as const;
+    const wanted = {
+      path,
+      signerName: 'signer',
+      usage: 'client auth',
+      nodeName: 'n1',
+      keyAlgorithm: 'ML-DSA-44',
+    } as const;
     const issued: CertificateFile[] = [];
     const request = () => requestCertificate(client, wanted, { clock: realClock, signal: stopper.signal });
     const metrics = new Metrics();

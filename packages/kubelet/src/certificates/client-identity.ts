@@ -4,7 +4,7 @@ import { type ClientConfig, createClient, type KubeClient, loadKubeconfig } from
 import { type ComponentContext, errorMessage } from '@kubelab/component-base';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { kubeconfigText } from '@kubelab/pki/kubeconfig';
-import type { kubeletFlags } from '../flags.ts';
+import { choiceOf, KEY_ALGORITHMS, type kubeletFlags } from '../flags.ts';
 import type { NodeFacts } from '../machine/node-facts.ts';
 import { type CertificateFile, describe, readCertificateFile } from './certificate-file.ts';
 import { requestCertificate, type WantedCertificate } from './request-certificate.ts';
@@ -27,7 +27,14 @@ interface Identity {
 export async function connectAsNode(context: Context, { certDir, nodeName }: NodeFacts): Promise<KubeClient> {
   const { flags, clock, log, random, metrics, signal } = context;
   const path = join(certDir, 'kubelet-client-current.pem');
-  const wanted: WantedCertificate = { path, signerName: CLIENT_SIGNER, usage: 'client auth', nodeName };
+  const keyAlgorithm = choiceOf(flags, 'client-certificate-key-algorithm', KEY_ALGORITHMS);
+  const wanted: WantedCertificate = {
+    path,
+    signerName: CLIENT_SIGNER,
+    usage: 'client auth',
+    nodeName,
+    keyAlgorithm,
+  };
   const { config, certificate } = await clientIdentity(context, wanted);
   const connect = (to: ClientConfig) =>
     createClient({ ...to, spreads: true, awaitsServer: true }, { clock, log, random, metrics });

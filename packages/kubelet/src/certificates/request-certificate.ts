@@ -8,6 +8,8 @@ export interface WantedCertificate {
   readonly signerName: string;
   readonly usage: 'client auth' | 'server auth';
   readonly nodeName: string;
+  /** One of `KEY_ALGORITHMS`. */
+  readonly keyAlgorithm: string;
   readonly dnsNames?: readonly string[];
   readonly ipAddresses?: readonly string[];
 }
@@ -27,12 +29,15 @@ export async function requestCertificate(
 ): Promise<CertificateFile> {
   // Import this lazily, because it is only needed about once a year.
   const { createCertificateRequest } = await import('@kubelab/pki/new-request');
-  const { request, key } = await createCertificateRequest({
-    commonName: `system:node:${wanted.nodeName}`,
-    organizations: ['system:nodes'],
-    dnsNames: wanted.dnsNames ?? [],
-    ipAddresses: wanted.ipAddresses ?? [],
-  });
+  const { request, key } = await createCertificateRequest(
+    {
+      commonName: `system:node:${wanted.nodeName}`,
+      organizations: ['system:nodes'],
+      dnsNames: wanted.dnsNames ?? [],
+      ipAddresses: wanted.ipAddresses ?? [],
+    },
+    wanted.keyAlgorithm.replaceAll('-', ''),
+  );
   const { metadata } = await client.create(CertificateSigningRequest, {
     metadata: { generateName: 'csr-' },
     spec: {

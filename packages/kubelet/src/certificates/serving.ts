@@ -12,18 +12,26 @@ const NODE_POLL_MS = 250;
 export interface ServingOptions
   extends Pick<KubeletContext, 'nodeName' | 'client' | 'clock' | 'log' | 'random' | 'metrics'> {
   readonly path: string;
+  readonly keyAlgorithm: string;
   readonly signal: AbortSignal;
 }
 
 /** Resolves once the kubelet's port has a certificate from the cluster, which is then renewed regularly. */
 export async function servingCertificate(options: ServingOptions): Promise<void> {
-  const { path, nodeName, client, clock, log, random, metrics, signal } = options;
+  const { path, keyAlgorithm, nodeName, client, clock, log, random, metrics, signal } = options;
   const first = await readCertificateFile(path);
   const isGood = first !== undefined && first.notAfterMs > clock.now();
   await new Promise<void>((resolve) => {
     const request = async () => {
       const names = await ownNames(options);
-      const wanted = { path, signerName: SERVING_SIGNER, usage: 'server auth', nodeName, ...names } as const;
+      const wanted = {
+        path,
+        signerName: SERVING_SIGNER,
+        usage: 'server auth',
+        nodeName,
+        keyAlgorithm,
+        ...names,
+      } as const;
       return requestCertificate(client, wanted, { clock, signal });
     };
     const renewal = {

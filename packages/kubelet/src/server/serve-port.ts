@@ -6,7 +6,7 @@ import { servingCertificate } from '../certificates/serving.ts';
 import { kubeletConfiguration } from '../config-file.ts';
 import type { KubeletOptions } from '../context.ts';
 import { isStaticPod } from '../core/static-pod.ts';
-import type { kubeletFlags } from '../flags.ts';
+import { choiceOf, KEY_ALGORITHMS, type kubeletFlags } from '../flags.ts';
 import type { Kubelet } from '../kubelet.ts';
 import { logPlaces } from '../logs/removed-logs.ts';
 import { Authorizer } from './authorizer.ts';
@@ -63,9 +63,10 @@ export async function servePort(
     log.info('kubelet started', { node: nodeName, address: flags.address, port: flags.port });
   };
   if (flags['tls-cert-file'] !== undefined) return serve();
+  const keyAlgorithm = choiceOf(flags, 'server-certificate-key-algorithm', KEY_ALGORITHMS);
   // This is not awaited, because the cluster only issues the certificate after the kubelet has registered its
   // node.
-  servingCertificate({ ...context, nodeName, path: issued })
+  servingCertificate({ ...context, nodeName, keyAlgorithm, path: issued })
     .then(serve)
     .catch((err: unknown) => fatal("failed to serve the kubelet's port", err));
 }

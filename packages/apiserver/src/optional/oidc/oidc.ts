@@ -28,6 +28,9 @@ export const ALGORITHMS = [
   'PS384',
   'PS512',
   'EdDSA',
+  'ML-DSA-44',
+  'ML-DSA-65',
+  'ML-DSA-87',
 ];
 
 const LAST_FETCH = gauge(
