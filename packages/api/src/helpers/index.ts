@@ -5,6 +5,8 @@ export * from './declared-features.ts';
 export type * from './deep-readonly.ts';
 export { defaultClassName } from './default-class.ts';
 export * from './device-taints.ts';
+export * from './node-operations.ts';
+export * from './resource-slices.ts';
 export * from './endpoints.ts';
 export * from './host-ports.ts';
 export * from './int-or-percent.ts';

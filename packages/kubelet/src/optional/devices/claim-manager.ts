@@ -1,4 +1,4 @@
-import { ResourceClaim, type ResourceStatus } from '@kubelab/api';
+import { ResourceClaim, type ResourceStatus, skipsNodeOperation } from '@kubelab/api';
 import { Semaphore } from '@kubelab/component-base/semaphore';
 import type { KubeletContext } from '../../context.ts';
 import type { ContainerSpec, PodObject } from '../../core/types.ts';
@@ -20,6 +20,8 @@ interface PreparedClaim extends ClaimName {
    * The prepared devices, keyed by driver name. The value is null while the call to that driver is pending.
    */
   readonly drivers: Readonly<Record<string, readonly PreparedDevice[] | null>>;
+  /** The drivers whose devices need no call to unprepare them. */
+  readonly skipsUnprepare?: readonly string[];
 }
 
 /**
@@ -123,7 +125,8 @@ export class ClaimManager {
         if (others.length > 0) state.set(claim.uid, { ...claim, podUids: others });
         else {
           // PREPARE-2
-          for (const name of Object.keys(claim.drivers)) await this.#driver(name).unprepare(nameOf(claim));
+          for (const name of Object.keys(claim.drivers))
+            if (!claim.skipsUnprepare?.includes(name)) await this.#driver(name).unprepare(nameOf(claim));
           state.delete(claim.uid);
         }
         await this.#save(state);
@@ -148,14 +151,22 @@ export class ClaimManager {
         `old ResourceClaim with same name ${name} and different UID ${namesake.uid} still exists (previous pod force-deleted?!)`,
       );
     const before = state.get(uid);
-    const drivers = [...new Set((allocation?.devices?.results ?? []).map(({ driver }) => driver))];
+    // A driver is called unless all of its devices skip the call. It need not even run on the node then.
+    const needing = (operation: Parameters<typeof skipsNodeOperation>[1]) =>
+      new Set(
+        (allocation?.devices?.results ?? [])
+          .filter(({ skipNodeOperations }) => !skipsNodeOperation(skipNodeOperations, operation))
+          .map(({ driver }) => driver),
+      );
+    const drivers = [...needing('NodePrepareResources')];
+    const skipsUnprepare = [...new Set(drivers).difference(needing('NodeUnprepareResources'))];
     // Check that all drivers are registered before recording the claim. A recorded claim can only be released
     // through its drivers, so a pod whose driver is missing would be stuck in Terminating.
     for (const driver of drivers) this.#driver(driver);
     const podUids = [...new Set([...(before?.podUids ?? []), podUid])];
     const answers = new Map(drivers.map((driver) => [driver, before?.drivers[driver] ?? null]));
     const record = () =>
-      state.set(uid, { namespace, name, uid, podUids, drivers: Object.fromEntries(answers) });
+      state.set(uid, { namespace, name, uid, podUids, drivers: Object.fromEntries(answers), skipsUnprepare });
     record();
     await this.#save(state); // PREPARE-1
     for (const [driver, devices] of answers) {

@@ -69,7 +69,7 @@ suite('claims for devices', () => {
         GetInfo: () => ({
           type: 'DRAPlugin',
           name: DRIVER,
-          supportedVersions: ['v1beta1.DRAPlugin', 'v1alpha1.DRAResourceHealth'],
+          supportedVersions: ['v1beta1.DRAPlugin', 'v1alpha1.DRAResourceHealth', 'v1.DRAResourceHealth'],
         }),
         NotifyRegistrationStatus: () => ({}),
       },
@@ -84,7 +84,7 @@ suite('claims for devices', () => {
         NodeUnprepareResources: answer('unprepare', []),
       },
     });
-    server.addService(loadProto('dra-health').service('v1alpha1.DRAResourceHealth'), {
+    server.addService(loadProto('dra-health-v1').service('v1.DRAResourceHealth'), {
       serverStream: {
         // The stream stays open, as a driver's does.
         NodeWatchResources: async (_request: object, stream: ServerStream<unknown, object>) => {
@@ -223,4 +223,37 @@ devices:
     await assert.rejects(cdiEdits(['example.org/gpu=three'], [cdi]), /unresolvable CDI device/);
     await assert.rejects(cdiEdits(['example.org/gpu=hooked'], [cdi]), /requires hooks/);
   });
+});
+
+test('a driver is not called for an operation that all of its devices skip', async (t) => {
+  const folder = await mkdtemp('/tmp/claims-');
+  t.after(() => rm(folder, { recursive: true }));
+  const skipped = { absent: [['*']], quiet: [['NodeUnprepareResources'], ['*']], mixed: [['*'], []] };
+  const results = Object.entries(skipped).flatMap(([driver, lists]) =>
+    lists.map((skipNodeOperations) => ({ driver, pool: 'p', device: 'd', request: 'r', skipNodeOperations })),
+  );
+  const client = new FakeKubeClient({ clock: realClock });
+  client.seed(ResourceClaim, {
+    metadata: { name: 'card', namespace: 'default' },
+    spec: {},
+    status: {
+      allocation: { devices: { results } },
+      reservedFor: [{ resource: 'pods', name: 'a', uid: 'a' }],
+    },
+  });
+  const calls: string[] = [];
+  const recording = (name: string): Pick<DraDriver, 'prepare' | 'unprepare'> => ({
+    prepare() {
+      calls.push(`prepare ${name}`);
+      return Promise.resolve([]);
+    },
+    unprepare: () => Promise.resolve(void calls.push(`unprepare ${name}`)),
+  });
+  const driver = (name: string) => (name === 'absent' ? undefined : (recording(name) as DraDriver));
+  const newManager = () =>
+    new ClaimManager({ client, clock: realClock, stateFile: join(folder, 'state'), driver });
+
+  await newManager().prepare(podOf('a'));
+  await newManager().release('a');
+  assert.deepEqual(calls, ['prepare quiet', 'prepare mixed', 'unprepare mixed']);
 });

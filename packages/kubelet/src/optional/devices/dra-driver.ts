@@ -2,7 +2,7 @@ import { connect } from 'node:net';
 import type { Clock } from '@kubelab/component-base';
 import { loadProto } from '@kubelab/rpc';
 import { Channel } from '@kubelab/rpc/client';
-import { DraHealth, type DeviceHealth, HEALTH_SERVICE } from './dra-health.ts';
+import { DraHealth, type DeviceHealth, HEALTH_SERVICES } from './dra-health.ts';
 
 export interface ClaimName {
   readonly namespace: string;
@@ -74,9 +74,11 @@ export async function connectDraDriver(
     if (answer.error !== '') throw new Error(`${name}: claim ${claim.name}: ${answer.error}`);
     return answer.devices ?? [];
   };
-  const health = versions.includes(HEALTH_SERVICE)
-    ? new DraHealth({ channel, clock, onChange: onHealth })
-    : undefined;
+  const healthService = HEALTH_SERVICES.find((version) => versions.includes(version));
+  const health =
+    healthService === undefined
+      ? undefined
+      : new DraHealth({ channel, service: healthService, clock, onChange: onHealth });
   return {
     name,
     prepare: (claim) => call('NodePrepareResources', claim),

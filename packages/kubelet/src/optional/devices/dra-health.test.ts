@@ -5,12 +5,14 @@ import { FakeClock } from '@kubelab/component-base/testing';
 import type { Channel } from '@kubelab/rpc/client';
 import { DraHealth } from './dra-health.ts';
 
+const service = 'v1.DRAResourceHealth';
+
 test('a DRA device health report expires after healthCheckTimeoutSeconds, or 30 s by default', async () => {
   const clock = new FakeClock();
   const stream = new EventEmitter();
   const channel = { serverStream: () => stream } as unknown as Channel;
   let changes = 0;
-  const health = new DraHealth({ channel, clock, onChange: () => changes++ });
+  const health = new DraHealth({ channel, service, clock, onChange: () => changes++ });
   const seconds = { quick: 5, usual: 0, wrong: -1, slow: 300n };
   stream.emit('data', {
     devices: Object.entries(seconds).map(([deviceName, healthCheckTimeoutSeconds]) => ({
@@ -33,7 +35,7 @@ test("a change to a device's health message is reported, and the message is trun
   const stream = new EventEmitter();
   const channel = { serverStream: () => stream } as unknown as Channel;
   let changes = 0;
-  const health = new DraHealth({ channel, clock: new FakeClock(), onChange: () => changes++ });
+  const health = new DraHealth({ channel, service, clock: new FakeClock(), onChange: () => changes++ });
   const report = (message: string) => {
     stream.emit('data', { devices: [{ device: { poolName: 'p', deviceName: 'd' }, health: 2, message }] });
     return health.of('p', 'd');

@@ -11,7 +11,8 @@ export interface DeviceHealth {
   readonly message?: string;
 }
 
-export const HEALTH_SERVICE = 'v1alpha1.DRAResourceHealth';
+/** The supported versions of the health service, newest first. Their messages are the same. */
+export const HEALTH_SERVICES = ['v1.DRAResourceHealth', 'v1alpha1.DRAResourceHealth'];
 /**
  * A device's health becomes unknown after this long without a report, unless the driver specifies another
  * timeout.
@@ -37,15 +38,22 @@ interface Report {
   readonly untilMs: number;
 }
 
+interface Options {
+  readonly channel: Channel;
+  readonly service: string;
+  readonly clock: Clock;
+  readonly onChange: () => void;
+}
+
 /** Tracks the device health that a driver reports. */
 export class DraHealth {
-  readonly #options: { readonly channel: Channel; readonly clock: Clock; readonly onChange: () => void };
+  readonly #options: Options;
   /** The latest reports, keyed by pool and device. */
   #known: ReadonlyMap<string, Report> = new Map();
   #timer: Timer | undefined;
   #isClosed = false;
 
-  constructor(options: { readonly channel: Channel; readonly clock: Clock; readonly onChange: () => void }) {
+  constructor(options: Options) {
     this.#options = options;
     this.#watch();
   }
@@ -60,7 +68,7 @@ export class DraHealth {
   }
 
   #watch(): void {
-    const service = loadProto('dra-health').service(HEALTH_SERVICE);
+    const service = loadProto('dra-health-v1').service(this.#options.service);
     const stream = this.#options.channel.serverStream<News>(service, 'NodeWatchResources', {});
     let isOver = false;
     const end = () => {
