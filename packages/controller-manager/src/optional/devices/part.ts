@@ -3,7 +3,6 @@
  * frees unused ones; `taint-eviction/` evicts pods from tainted devices. The rest of the feature is in
  * `optional/devices/` in `apiserver`, `scheduler` and `kubelet`; its kinds are in `api/src/kinds/resource/`.
  */
-import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import type { Registration } from '../../registration.ts';
 import { resourceClaimController } from './resource-claim/controller.ts';
 import { deviceTaintEvictionController } from './taint-eviction/controller.ts';
@@ -18,10 +17,6 @@ export const devices: readonly Registration[] = [
   {
     name: 'device-taint-eviction-controller',
     component: 'device-taint-eviction',
-    make: (deps, { flags }) => {
-      const gates = new FeatureGates(flags['feature-gates']);
-      if (!gates.enabled('DRADeviceTaints')) return undefined;
-      return deviceTaintEvictionController(deps, { withRules: gates.enabled('DRADeviceTaintRules') });
-    },
+    make: deviceTaintEvictionController,
   },
 ];

@@ -19,7 +19,7 @@ const broken = (timeAdded: string): DeviceTaint => ({ key: 'broken', effect: 'No
  * `user` pod.
  */
 async function start(tolerations: DeviceToleration[] = []) {
-  const harness = await startHarness((deps) => [deviceTaintEvictionController(deps, { withRules: true })], {
+  const harness = await startHarness((deps) => [deviceTaintEvictionController(deps)], {
     prepare(client) {
       const uses = (name: string) => ({
         metadata: { name, namespace: 'default', uid: name },
@@ -101,4 +101,41 @@ test('a DeviceTaintRule evicts only the pods that use the devices it selects', a
   });
   await quiet();
   assert.deepEqual(names(), ['user']);
+});
+
+test('a toleration without an effect also tolerates NoExecute', async (t) => {
+  const { names, taint, stop } = await start([{ key: 'broken', operator: 'Exists' }]);
+  t.after(stop);
+  await taint(broken('2000-01-01T00:00:00Z'));
+  assert.deepEqual(names(), ['user', 'other']);
+});
+
+test("a DeviceTaintRule's status shows a dry run, then the pending evictions, and then the finished ones", async (t) => {
+  const { client, clock, names, quiet, pass, stop } = await start([
+    { key: 'broken', operator: 'Exists', effect: 'NoExecute', tolerationSeconds: 60 },
+  ]);
+  t.after(stop);
+  const report = () => {
+    const [{ status, reason, message } = {}] = client.objects(DeviceTaintRule)[0]?.status?.conditions ?? [];
+    return `${status} ${reason}: ${message}`;
+  };
+  const taint = broken(new Date(clock.now()).toISOString());
+  await client.create(DeviceTaintRule, {
+    metadata: { name: 'r' },
+    spec: { deviceSelector: { all: true }, taint: { ...taint, effect: 'None' } },
+  });
+  await quiet();
+  assert.match(
+    report(),
+    /^False NoEffect: 2 published devices selected. 2 allocated devices selected. 2 pods would be evicted in 1 namespace /,
+  );
+
+  await client.patch(DeviceTaintRule, { name: 'r' }, { spec: { taint } });
+  await quiet();
+  assert.equal(report(), 'True PodsPendingEviction: 2 pods need to be evicted in 1 namespace.');
+
+  await pass(60_000);
+  await pass(10_000);
+  assert.deepEqual(names(), []);
+  assert.equal(report(), 'False Completed: 2 pods evicted since starting the controller.');
 });

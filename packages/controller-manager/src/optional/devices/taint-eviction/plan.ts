@@ -31,7 +31,7 @@ function endOf(
   tolerations: AllocatedDevice['tolerations'] = [],
 ): number | undefined {
   if (taint.effect !== EFFECT) return undefined;
-  const matching = tolerations.filter((one) => one.effect === EFFECT && tolerates(one, taint));
+  const matching = tolerations.filter((one) => tolerates(one, taint));
   if (matching.some(({ tolerationSeconds }) => tolerationSeconds === undefined)) return undefined;
   const seconds = matching.map(({ tolerationSeconds = 0 }) => Math.max(0, tolerationSeconds));
   return timeMs(taint.timeAdded) + 1000 * (seconds.length === 0 ? 0 : Math.min(...seconds));
