@@ -571,7 +571,8 @@ kubelet/volumes:
 scheduler:
   Affinity: nodeAffinity podAffinity podAntiAffinity
   NodeAffinity: preferredDuringSchedulingIgnoredDuringExecution requiredDuringSchedulingIgnoredDuringExecution
-  NodeSpec: taints unschedulable
+  NodePodPreemptionPolicy: disableResizePreemption
+  NodeSpec: podPreemptionPolicy taints unschedulable
   PodAffinity: preferredDuringSchedulingIgnoredDuringExecution requiredDuringSchedulingIgnoredDuringExecution
   PodAffinityTerm: labelSelector matchLabelKeys mismatchLabelKeys namespaceSelector namespaces topologyKey
   PodAntiAffinity: preferredDuringSchedulingIgnoredDuringExecution requiredDuringSchedulingIgnoredDuringExecution

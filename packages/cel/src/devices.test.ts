@@ -47,8 +47,19 @@ test('a missing attribute is an error, but a missing domain is an empty map', ()
   assert.throws(() => selectors.matches(`${mine}.nothing`, DRIVER, GPU), /no such key: nothing/);
   assert.throws(() => selectors.matches('device.attributes["x"].y', DRIVER, GPU), /no such key: y/);
   assert.equal(selectors.matches('device.attributes["x"].size() == 0', DRIVER, GPU), true);
-  const listed = { attributes: { names: { strings: ['a'] } } };
-  assert.throws(() => selectors.matches('true', DRIVER, listed), /names: unsupported attribute value/);
+});
+
+test('an attribute can be a list, and `includes` works for both lists and single values', () => {
+  const attributes = {
+    ids: { ints: [1, 2] },
+    tags: { strings: ['a'] },
+    v: { versions: ['1.2.0'] },
+    id: { int: 2 },
+  };
+  const expression = `cel.bind(a, ${mine}, a.ids.includes(2) && a.id.includes(2) && !a.tags.includes("b") &&
+    a.ids.all(id, id < 3) && "a" in a.tags && a.v.includes(semver("1.2.0")))`;
+  assert.equal(deviceSelectorProblem(expression), undefined);
+  assert.equal(selectors.matches(expression, DRIVER, { attributes }), true);
 });
 
 test('invalid and expensive expressions are rejected', () => {

@@ -27,7 +27,7 @@ const entriesOf = (value: CelType): CelType => {
 const FIELDS: ReadonlyMap<string, CelType> = new Map([
   ['driver', text(DOMAIN_BYTES_MAX)],
   ['allowMultipleAllocations', { ...BOOL, elementsMax: 1 }],
-  ['attributes', entriesOf({ kind: 'any', name: 'any', params: [], elementsMax: VALUE_BYTES_MAX })],
+  ['attributes', entriesOf({ ...DYN, elementsMax: VALUE_BYTES_MAX })],
   ['capacity', entriesOf(opaque('kubernetes.Quantity'))],
 ]);
 
@@ -156,9 +156,12 @@ function valueOf(driver: string, { attributes = {}, capacity = {}, ...device }: 
 }
 
 function attributeValue(name: string, attribute: DeepReadonly<DeviceAttribute>): CelValue {
-  const { version } = attribute;
-  if (version !== undefined) return toVersion.evaluate({ text: version }).value;
-  const value = attribute.int ?? attribute.bool ?? attribute.string;
+  const { version, versions, ints, bools, strings } = attribute;
+  const semver = (text: string) => toVersion.evaluate({ text }).value;
+  if (version !== undefined) return semver(version);
+  if (versions !== undefined) return versions.map(semver);
+
+  const value = attribute.int ?? attribute.bool ?? attribute.string ?? ints ?? bools ?? strings;
   if (value === undefined) throw new EvaluationError(`attribute ${name}: unsupported attribute value`);
   return fromJson(value);
 }

@@ -36,6 +36,8 @@ const EXTENSION_POINTS = [
   'postBind',
   'placementGenerate',
   'placementScore',
+  'placementFeasible',
+  'podGroupPostFilter',
   'multiPoint',
 ] as const;
 export type ExtensionPoint = (typeof EXTENSION_POINTS)[number];
@@ -107,6 +109,8 @@ const EFFECTIVE = {
 const SHAPE: Shape = {
   ...EFFECTIVE,
   parallelism: 'any',
+  percentageOfPlacementsToScore: 'any',
+  profiles: [{ ...EFFECTIVE.profiles[0], percentageOfPlacementsToScore: 'any' }],
   leaderElection: 'any',
   clientConnection: 'any',
   healthzBindAddress: 'any',

@@ -32,7 +32,7 @@ import {
 } from './configuration.ts';
 import { answerQuestions } from './decisions/answer.ts';
 import { flags as flagSpecs } from './flags.ts';
-import { buildProfile } from './profile.ts';
+import { buildProfile, defaultPlugins } from './profile.ts';
 import { Scheduler } from './scheduler.ts';
 import { Extender } from './shell/extender.ts';
 import { recorderByProfile } from './shell/profile-events.ts';
@@ -55,12 +55,14 @@ async function start(context: Context): Promise<void> {
     flags.config === undefined ? {} : await readConfiguration(flags.config);
   const ignored = ignoredFields(config);
   if (ignored.length > 0) log.warn('ignoring unsupported configuration file fields', { fields: ignored });
-  const profiles = profileConfigs(config, flags['scheduler-name']).map((profile) => buildProfile(profile));
+  const features = new FeatureGates(flags['feature-gates']);
+  const profiles = profileConfigs(config, flags['scheduler-name']).map((profile) =>
+    buildProfile(profile, defaultPlugins, features),
+  );
   for (const { name, args = {} } of config.profiles?.flatMap(({ pluginConfig = [] }) => pluginConfig) ?? [])
-    if (name === 'VolumeBinding' || 'bindingTimeout' in args)
+    if ('bindTimeoutSeconds' in args || 'bindingTimeout' in args)
       log.warn('some arguments of this plugin have no effect in kubelab', { plugin: name, args });
   const extenders = (config.extenders ?? []).map((extender) => new Extender(extender, log));
-  const features = new FeatureGates(flags['feature-gates']);
 
   // 2. The Kubernetes API client.
   const runtime = { clock, random, log, metrics: context.metrics, dial: context.dial };
@@ -91,8 +93,7 @@ async function start(context: Context): Promise<void> {
       backoffFirstMs: msOf(config.podInitialBackoffSeconds),
       backoffMaxMs: msOf(config.podMaxBackoffSeconds),
       isGangScheduling: features.enabled('GenericWorkload'),
-      hasDeviceTaintRules: features.enabled('DRADeviceTaintRules'),
-      hasExtendedDevices: features.enabled('DRAExtendedResource'),
+      wholeCapacities: !features.enabled('DRAFractionalCapacityRange'),
     },
   );
   informers.start(signal);

@@ -17,6 +17,7 @@ import {
   type UtilizationScore,
 } from './scores/node-resources-fit.ts';
 import { podTopologySpreadScoreWith } from './scores/pod-topology-spread.ts';
+import { volumeBindingScoreWith } from './scores/volume-binding.ts';
 
 /** The plugins built from one `pluginConfig` entry. They replace the default plugins of the same name. */
 export interface ConfiguredPlugin {
@@ -107,7 +108,11 @@ const KINDS: Readonly<Record<string, PluginKind>> = {
     shape: { minCandidateNodesPercentage: 'any', minCandidateNodesAbsolute: 'any' },
     make: (preemption: PreemptionSearch) => ({ preemption: checkedSearch(preemption) }),
   },
-  VolumeBinding: { shape: { bindTimeoutSeconds: 'any', shape: points } },
+  VolumeBinding: {
+    shape: { bindTimeoutSeconds: 'any', shape: points },
+    make: ({ shape }: { readonly shape?: readonly UtilizationScore[] }) =>
+      shape?.length ? { score: volumeBindingScoreWith(checkedShape(shape)) } : {},
+  },
   DynamicResources: {
     shape: { filterTimeout: 'any', bindingTimeout: 'any' },
     make: ({ filterTimeout }: { readonly filterTimeout?: string | null }) => {

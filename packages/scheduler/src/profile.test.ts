@@ -17,8 +17,8 @@ const names = (config?: ProfileConfig) => {
 test("without a configuration every plugin is enabled, with upstream's weights", () => {
   const { filters, scores } = names();
   assert.deepEqual(filters, [
-    'NodeUnschedulable',
     'NodeName',
+    'NodeUnschedulable',
     'TaintToleration',
     'NodeAffinity',
     'NodePorts',
@@ -27,15 +27,16 @@ test("without a configuration every plugin is enabled, with upstream's weights",
     'NodeVolumeLimits',
     'VolumeBinding',
     'VolumeZone',
-    'DynamicResources',
     'PodTopologySpread',
     'InterPodAffinity',
+    'DynamicResources',
     'NodeDeclaredFeatures',
   ]);
   assert.deepEqual(scores, [
     'TaintToleration:3',
     'NodeAffinity:2',
     'NodeResourcesFit:1',
+    'VolumeBinding:1',
     'PodTopologySpread:2',
     'InterPodAffinity:2',
     'NodeResourcesBalancedAllocation:1',

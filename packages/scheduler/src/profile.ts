@@ -1,5 +1,7 @@
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import type { ExtensionPoint, ProfileConfig } from './configuration.ts';
 import type { FilterPlugin, Profile, ScorePlugin } from './core/framework.ts';
+import { RESIZE } from './core/resize.ts';
 import { filters } from './filters/index.ts';
 import { PARTS } from './optional/parts.ts';
 import { configuredPlugins } from './plugin-args.ts';
@@ -29,6 +31,7 @@ const PREEMPTION = 'DefaultPreemption';
  */
 const BUILT_IN = new Set([
   PREEMPTION,
+  RESIZE,
   'PrioritySort',
   'SchedulingGates',
   'DefaultBinder',
@@ -41,7 +44,11 @@ const BUILT_IN = new Set([
  * Builds the profile for one scheduler name: the default plugins minus the disabled ones, plus the enabled
  * ones in configuration order.
  */
-export function buildProfile(config: ProfileConfig = {}, registry: PluginRegistry = defaultPlugins): Profile {
+export function buildProfile(
+  config: ProfileConfig = {},
+  registry: PluginRegistry = defaultPlugins,
+  features = new FeatureGates([]),
+): Profile {
   const known = new Set(
     [...registry.filters, ...registry.scores.map(({ plugin }) => plugin)].map(({ name }) => name),
   );
@@ -64,13 +71,20 @@ export function buildProfile(config: ProfileConfig = {}, registry: PluginRegistr
   };
 
   const configured = configuredPlugins(config);
+  const scoresVolumes = features.enabled('StorageCapacityScoring');
+  if (!scoresVolumes && configured.get('VolumeBinding')?.score !== undefined)
+    throw new Error('pluginConfig: VolumeBinding: shape needs the feature gate StorageCapacityScoring');
+
   return {
     schedulerName: config.schedulerName ?? DEFAULT_SCHEDULER_NAME,
     filters: registry.filters
       .filter(({ name }) => entryAt('filter', name) !== undefined)
       .map((plugin) => configured.get(plugin.name)?.filter ?? plugin),
     scores: registry.scores
-      .filter(({ plugin: { name } }) => entryAt('score', name) !== undefined)
+      .filter(
+        ({ plugin: { name } }) =>
+          entryAt('score', name) !== undefined && (scoresVolumes || name !== 'VolumeBinding'),
+      )
       .map(({ plugin, weight }) => ({
         plugin: configured.get(plugin.name)?.score ?? plugin,
         weight: entryAt('score', plugin.name)?.weight ?? weight,
@@ -79,5 +93,8 @@ export function buildProfile(config: ProfileConfig = {}, registry: PluginRegistr
     deviceSearchMs: configured.get('DynamicResources')?.deviceSearchMs,
     percentageOfNodesToScore: config.percentageOfNodesToScore,
     canPreempt: entryAt('postFilter', PREEMPTION) !== undefined,
+    preemptsForResize:
+      features.enabled('InPlacePodVerticalScalingSchedulerPreemption') &&
+      entryAt('filter', RESIZE) !== undefined,
   };
 }

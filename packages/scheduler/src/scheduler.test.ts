@@ -108,7 +108,7 @@ test('an unschedulable pod gets the reason in an event and in its condition', as
   await rest();
   const why =
     '0/4 nodes are available: 1 node(s) had untolerated taint(s), 1 node(s) were unschedulable, 2 Insufficient cpu. ' +
-    'no new claims to deallocate, preemption: 0/4 nodes are available: 4 Preemption is not helpful for scheduling.';
+    'preemption: 0/4 nodes are available: 4 Preemption is not helpful for scheduling.';
   assert.deepEqual(messages(), [`FailedScheduling: ${why}`]);
   const { status, reason, message } = scheduled('big') ?? {};
   assert.deepEqual([status, reason, message], ['False', 'Unschedulable', why]);
@@ -457,7 +457,10 @@ test('preemption evicts lower-priority pods, and the preemptor takes their place
   assert.equal(victim?.status?.conditions?.[0]?.reason, 'PreemptionByScheduler');
   assert.equal(client.find(Pod, 'default/vip')?.status?.nominatedNodeName, 'node-1');
   assert.deepEqual(bindings(), []);
-  assert.ok(messages().includes('FailedScheduling: 0/2 nodes are available: 2 Insufficient cpu.'));
+  const placement = 'preemption: found a potential placement for pod on node node-1, preempting 1 victims';
+  assert.ok(
+    messages().includes(`FailedScheduling: 0/2 nodes are available: 2 Insufficient cpu. ${placement}`),
+  );
   // A lower-priority pod must not take the room that is reserved for the nominated pod.
   client.removeNow(Pod, 'default/low-1');
   client.seed(Pod, newPod('late', { cpu: '1', spec: { priority: 0 } }));

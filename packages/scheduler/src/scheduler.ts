@@ -24,6 +24,7 @@ import { assumeAndBind } from './attempt/binding.ts';
 import { scheduleWithExtenders } from './attempt/extenders.ts';
 import { markUnschedulable, retryAfterError } from './attempt/failure.ts';
 import { scheduleGang } from './attempt/gang.ts';
+import { makeRoomForResize } from './attempt/resize.ts';
 import type { QueuedPod } from './core/queue.ts';
 import { pickBest, scoreByRule, totalsOf } from './core/select-node.ts';
 import { explainPod } from './decisions/explain-pod.ts';
@@ -85,6 +86,7 @@ export class Scheduler {
       const profile = state.profileOf(pod);
       assert(profile !== undefined, 'SCHED-4', key);
       const attempt = { state, queued, profile, signal, start, taken };
+      if (pod.spec.nodeName) return makeRoomForResize(attempt);
       if (isTerminating(pod) || scheduleGang(attempt)) return;
 
       const extenders = state.extenders.filter((extender) => extender.isInterestedIn(pod));

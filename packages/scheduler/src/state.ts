@@ -50,10 +50,8 @@ export interface SchedulerOptions {
   readonly metrics?: SchedulerMetrics | undefined;
   /** Whether the pods of a PodGroup with a gang policy are placed together or not at all. */
   readonly isGangScheduling?: boolean;
-  /** Whether taints from DeviceTaintRules apply to devices, in addition to the taints that drivers set. */
-  readonly hasDeviceTaintRules?: boolean;
-  /** Whether DRA drivers can provide extended resources. Default: true. */
-  readonly hasExtendedDevices?: boolean;
+  /** If true, the steps in which a device's capacity is shared are rounded up to integers. */
+  readonly wholeCapacities?: boolean;
 }
 
 const BACKOFF_FIRST_MS = 1_000;
@@ -144,6 +142,7 @@ export class SchedulerState {
       queue: this.queue,
       nominator: this.nominator,
       isOurs: (name) => this.#profiles.has(name || DEFAULT_SCHEDULER_NAME),
+      preemptsForResize: (pod) => this.profileOf(pod)?.preemptsForResize === true,
       nowMs: () => clock.monotonic(),
       happened,
       wake,
@@ -215,6 +214,9 @@ export class SchedulerState {
    * hints are asked first. A plugin with `isNodeLocal` is then run again on the node that has changed.
    */
   #mayAccept(plugin: string, info: PodInfo, { nodeName = '', change, claim }: EventDetails): boolean {
+    // A pod that waits to be resized has a node already.
+    if (info.pod.spec.nodeName) return info.pod.spec.nodeName === nodeName;
+
     const profile = this.profileOf(info.pod);
     const rule = profile?.filters.find(({ name }) => name === plugin);
     if (change && rule?.hints?.assignedPod?.(info, change, this.objects) === false) return false;

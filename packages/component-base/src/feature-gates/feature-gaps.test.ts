@@ -14,6 +14,8 @@ const IMPLEMENTED = words(`
   ContainerStopSignals CRIListStreaming DefaultPodSysctls GRPCContainerProbeTLS H2CContainerProbe
   InPlacePodVerticalScalingMemoryBackedVolumes KubeletInUserNamespace
   DRAAdminAccess DRAConsumableCapacity DRADeviceBindingConditions DRADeviceTaints DRAExtendedResource DRAPartitionableDevices
+  DRADeviceTaintRules DRAFractionalCapacityRange DRAListTypeAttributes DRAOptionalNodeOperations
+  InPlacePodVerticalScalingSchedulerPreemption StorageCapacityScoring VolumeLimitScaling
   DRAPrioritizedList DRAResourceClaimDeviceStatus DRAResourceClaimGranularStatusAuthorization EnvFiles
   ExtendWebSocketsToKubelet GracefulNodeShutdown HostnameOverride HPAConfigurableTolerance ImageMaximumGCAge ImageVolume
   InPlacePodLevelResourcesVerticalScaling InPlacePodVerticalScalingInitContainers
@@ -48,6 +50,7 @@ const INTERNAL = words(`
   NFTablesNetlink
   InOrderInformersBatchProcess ListFromCacheSnapshot OpportunisticBatching PLEGOnDemandRelist
   HPAOptimizedSelectorStore
+  SchedulerPreQueueingHints
   SchedulerAsyncPreemption SchedulerPopFromBackoffQ SizeBasedListCostEstimate StorageNamespaceIndex
   UnlockWhileProcessingFIFO WatchCacheInitializationPostStartHook WatchListClient
 `);

@@ -43,7 +43,7 @@ export function markUnschedulable(attempt: Attempt, diagnosis: Diagnosis): Attem
   const obstacle = obstacleOf(diagnosis, filters, preemption?.nodeName);
   state.decisions.record({ info, timeMs: state.deps.clock.now(), obstacle });
 
-  const message = fitMessage(diagnosis, preemption?.message, claims);
+  const message = fitMessage(diagnosis, preemption?.message, preemption?.nodeName ? undefined : claims);
   const nominatedNodeName =
     preemption?.nodeName ?? (preemption?.isIneligible ? undefined : endNomination(state, info));
   reportFailure(info.pod, { reason: 'Unschedulable', message, nominatedNodeName }, state.deps);
@@ -115,5 +115,8 @@ function preempt(
     state.queue.delete(info.key);
     retryAfterError(state, queued, `preemption: ${errorMessage(error)}`);
   });
-  return { nodeName };
+  return {
+    nodeName,
+    message: `found a potential placement for pod on node ${nodeName}, preempting ${victims.length} victims`,
+  };
 }

@@ -20,7 +20,9 @@ export function scheduleGang(attempt: Attempt): boolean {
   if (groups === undefined || group === undefined) return false;
 
   const { schedulerName } = first.info.pod.spec;
-  const others = queue.take((pod) => groupKeyOf(pod) === group && pod.spec.schedulerName === schedulerName);
+  const others = queue.take(
+    (pod) => !pod.spec.nodeName && groupKeyOf(pod) === group && pod.spec.schedulerName === schedulerName,
+  );
   const members = [first, ...others];
   for (const other of others) attempt.taken.push(other);
 

@@ -2,18 +2,15 @@ import type { Diagnosis, Verdict } from './select-node.ts';
 
 /**
  * Formats the message of upstream's FitError, such as `0/3 nodes are available: 1 Too many pods, 2
- * Insufficient cpu. no new claims to deallocate, preemption: …`.
+ * Insufficient cpu. preemption: …`.
  */
-export function fitMessage(
-  diagnosis: Diagnosis,
-  preemption?: string,
-  claims = 'no new claims to deallocate',
-): string {
+export function fitMessage(diagnosis: Diagnosis, preemption?: string, claims?: string): string {
   const { nodeCount, verdicts, preFilter } = diagnosis;
   if (nodeCount === 0) return 'no nodes available to schedule pods';
   const reasons = preFilter === undefined ? countReasons(verdicts.values()) : preFilter.reasons.join(', ');
   const message = `0/${nodeCount} nodes are available: ${reasons}.`;
-  return preemption === undefined ? message : `${message} ${claims}, preemption: ${preemption}`;
+  const remedies = [claims, preemption && `preemption: ${preemption}`].filter(Boolean);
+  return remedies.length === 0 ? message : `${message} ${remedies.join(', ')}`;
 }
 
 /** Formats each reason with the number of nodes that it applies to, sorted as strings. */

@@ -137,6 +137,7 @@ export type ClusterEvent =
   | 'NodeTaint'
   | 'NodeAllocatable'
   | 'NodeDeclaredFeature'
+  | 'NodePreemptionPolicy'
   | 'AssignedPodAdd'
   | 'AssignedPodUpdate'
   | 'AssignedPodDelete'
@@ -189,9 +190,9 @@ export interface DevicePlans {
   provides(resource: string): boolean;
   /**
    * Called if no node fits the pod. Deallocates the devices that tie the pod to unsuitable nodes. Returns the
-   * message for the pod's event, worded as in upstream.
+   * message for the pod's event, worded as in upstream, or undefined if there were none.
    */
-  deallocateFor(pod: AnyPod): string;
+  deallocateFor(pod: AnyPod): string | undefined;
 }
 
 export interface DevicePlan {
@@ -237,6 +238,8 @@ export interface Profile {
   readonly filters: readonly FilterPlugin[];
   readonly scores: readonly { readonly plugin: ScorePlugin; readonly weight: number }[];
   readonly canPreempt: boolean;
+  /** Whether the scheduler also handles pods whose node has no room for their resize (attempt/resize.ts). */
+  readonly preemptsForResize?: boolean;
   readonly preemption?: PreemptionSearch | undefined;
   /**
    * The time limit for choosing a pod's devices on one node (`filterTimeout`). If 0 or unset, only the number

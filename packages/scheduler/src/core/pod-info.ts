@@ -10,6 +10,7 @@ import {
   type WeightedPodAffinityTerm,
 } from '@kubelab/api';
 import { type AffinityTerm, affinityTermOf } from './pod-affinity.ts';
+import { reservedRequests } from './resize.ts';
 
 export type AnyPod = DeepReadonly<Pod>;
 
@@ -53,7 +54,7 @@ export function podInfoOf(pod: AnyPod): PodInfo {
     pod,
     key: objectKey(pod),
     priority: pod.spec.priority ?? 0,
-    requests: podRequests(pod),
+    requests: reservedRequests(pod),
     nonZero: nonZeroRequests(pod),
     hostPorts: hostPortsOf(pod),
     affinity: terms(affinity?.podAffinity?.requiredDuringSchedulingIgnoredDuringExecution),

@@ -73,15 +73,21 @@ interface NoCandidate {
   readonly plugin?: string;
 }
 
-const NOT_HELPFUL = { reasons: ['Preemption is not helpful for scheduling'] };
-const NO_VICTIMS = { reasons: ['No preemption victims found for incoming pod'] };
+/** A pod that has a node already wants room for a resize. */
+const notHelpful = ({ pod }: PodInfo): NoCandidate => ({
+  reasons: [`Preemption is not helpful for ${pod.spec.nodeName ? 'pod resize' : 'scheduling'}`],
+});
+const noVictims = ({ pod }: PodInfo): NoCandidate => ({
+  reasons: [`No preemption victims found for ${pod.spec.nodeName ? 'pod resize' : 'incoming pod'}`],
+});
 
 export function planPreemption(pod: PodInfo, input: PreemptionInput): PreemptionPlan {
   const { cluster, diagnosis } = input;
   if (pod.pod.spec.preemptionPolicy === 'Never')
     return { message: 'not eligible due to preemptionPolicy=Never.', isIneligible: true };
   if (waitsForVictims(pod, input)) {
-    return { message: 'not eligible due to a terminating pod on the nominated node.', isIneligible: true };
+    const which = pod.pod.spec.nodeName ? 'assigned' : 'nominated';
+    return { message: `not eligible due to a terminating pod on the ${which} node.`, isIneligible: true };
   }
   const candidates: Candidate[] = [];
   const enough = candidatesWanted(cluster.nodes.length, input.profile.preemption);
@@ -91,7 +97,7 @@ export function planPreemption(pod: PodInfo, input: PreemptionInput): Preemption
   const verdicts: NoCandidate[] = [];
   let check: TrialFilter | undefined;
   for (const node of cluster.nodes) {
-    if (isHopeless(node, diagnosis)) verdicts.push(NOT_HELPFUL);
+    if (isHopeless(node, diagnosis)) verdicts.push(notHelpful(pod));
     else if (isSearching()) {
       const found = victimsOn(node, pod, (check ??= trialFilter(pod, input)), cluster.objects);
       if ('nodeName' in found) candidates.push(found);
@@ -112,11 +118,12 @@ function candidatesWanted(nodeCount: number, search: PreemptionSearch = {}): num
 }
 
 /**
- * Reports whether preempted pods are still terminating on the pod's nominated node, and their deletion can
+ * Reports whether preempted pods are still terminating on the pod's own or nominated node, and their deletion can
  * still help.
  */
 function waitsForVictims({ pod, priority }: PodInfo, { cluster, diagnosis }: PreemptionInput): boolean {
-  const node = cluster.nodes.find(({ name }) => name === pod.status?.nominatedNodeName);
+  const nodeName = pod.spec.nodeName || pod.status?.nominatedNodeName;
+  const node = cluster.nodes.find(({ name }) => name === nodeName);
   if (node === undefined || isHopeless(node, diagnosis)) return false;
   return node.pods().some((other) => other.priority < priority && isPreempted(other));
 }
@@ -142,7 +149,7 @@ function victimsOn(
   objects: ClusterObjects,
 ): Candidate | NoCandidate {
   const lesser = [...node.pods()].filter(({ priority }) => priority < pod.priority).sort(byImportance);
-  if (lesser.length === 0) return NO_VICTIMS;
+  if (lesser.length === 0) return noVictims(pod);
   const trial = node.clone();
   for (const { key } of lesser) trial.removePod(key);
   const verdict = check(trial, lesser);
@@ -178,9 +185,7 @@ function splitByBudgets(pods: readonly PodInfo[], objects: ClusterObjects) {
     for (const budget of objects.disruptionBudgets(namespace)) {
       // Skip the budget if the pod is in `disruptedPods`, because its disruption has already been counted.
       const isCounted = budget.status?.disruptedPods?.[name] !== undefined;
-      // Unlike an eviction, preemption ignores a budget whose selector is empty.
-      const selector = labelSelectorMatcher(budget.spec?.selector);
-      if (isCounted || selector.isEmpty || !selector.matches(labels)) continue;
+      if (isCounted || !labelSelectorMatcher(budget.spec?.selector).matches(labels)) continue;
       const allowed = (left.get(budget) ?? budget.status?.disruptionsAllowed ?? 0) - 1;
       left.set(budget, allowed);
       if (allowed < 0) isViolating = true;

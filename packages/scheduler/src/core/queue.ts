@@ -108,7 +108,7 @@ export class SchedulingQueue {
     return this.#all.get(key)?.place;
   }
 
-  /** Adds an unscheduled pod that the watch has delivered for the first time. */
+  /** Adds a pod that the watch has delivered for the first time. */
   add(pod: AnyPod): void {
     const info = podInfoOf(pod);
     this.delete(info.key);

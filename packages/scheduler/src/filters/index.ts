@@ -21,8 +21,8 @@ import { volumeRestrictions } from './volume-restrictions.ts';
 import { volumeZone } from './volume-zone.ts';
 
 export const filters: readonly FilterPlugin[] = [
-  nodeUnschedulable,
   nodeName,
+  nodeUnschedulable,
   taintToleration,
   nodeAffinity,
   nodePorts,

@@ -25,7 +25,7 @@ import type { AnyPod, PodInfo } from '../core/pod-info.ts';
 
 type AnyClaim = DeepReadonly<PersistentVolumeClaim>;
 type AnyVolume = DeepReadonly<PersistentVolume>;
-type ChosenVolumes = ReadonlyMap<AnyClaim, AnyVolume | undefined>;
+export type ChosenVolumes = ReadonlyMap<AnyClaim, AnyVolume | undefined>;
 
 /**
  * Requires bound volumes to be accessible from the node. A WaitForFirstConsumer claim needs either an
@@ -73,6 +73,13 @@ export const volumeBinding: FilterPlugin = {
     };
   },
 };
+
+/** Returns the pod's claims that get a volume once the pod has a node. */
+export function openClaims(pod: AnyPod, objects: ClusterObjects): AnyClaim[] {
+  return claimNamesOf(pod)
+    .flatMap((name) => objects.volumeClaim(pod.metadata.namespace ?? '', name) ?? [])
+    .filter((claim) => waitsForConsumer(claim, objects));
+}
 
 export function usesClaim({ pod }: PodInfo, { metadata }: AnyClaim): boolean {
   return metadata.namespace === pod.metadata.namespace && claimNamesOf(pod).includes(metadata.name);
@@ -173,10 +180,17 @@ export function isAccessible(volume: AnyVolume, node: AnyNode): boolean {
  * drivers that opt in with `storageCapacity`.
  */
 function hasCapacity(claim: AnyClaim, node: AnyNode, driver: string, objects: ClusterObjects): boolean {
-  if (objects.csiDriver(driver)?.spec.storageCapacity !== true) return true;
+  return (
+    objects.csiDriver(driver)?.spec.storageCapacity !== true ||
+    capacityFor(claim, node, objects) !== undefined
+  );
+}
+
+/** Returns the first CSIStorageCapacity that has room for the claim's volume on this node. */
+export function capacityFor(claim: AnyClaim, node: AnyNode, objects: ClusterObjects) {
   return objects
     .storageCapacities()
-    .some(({ storageClassName, nodeTopology, capacity, maximumVolumeSize }) => {
+    .find(({ storageClassName, nodeTopology, capacity, maximumVolumeSize }) => {
       if (storageClassName !== storageClassOf(claim) || nodeTopology === undefined) return false;
       const room = maximumVolumeSize ?? capacity;
       return (
@@ -191,7 +205,7 @@ function hasCapacity(claim: AnyClaim, node: AnyNode, driver: string, objects: Cl
  * Reports whether the claim names no volume and its StorageClass uses WaitForFirstConsumer, which delays
  * binding until a pod that uses the claim is scheduled.
  */
-export function waitsForConsumer(claim: AnyClaim, objects: ClusterObjects): boolean {
+function waitsForConsumer(claim: AnyClaim, objects: ClusterObjects): boolean {
   if (claim.spec?.volumeName) return false;
   const className = storageClassOf(claim);
   return className !== '' && objects.storageClass(className)?.volumeBindingMode === 'WaitForFirstConsumer';

@@ -24,8 +24,7 @@ export interface OptionalPart {
     deps: ControllerDeps,
     happened: (event: ClusterEvent) => void,
     options: {
-      readonly hasDeviceTaintRules?: boolean;
-      readonly hasExtendedDevices?: boolean;
+      readonly wholeCapacities?: boolean;
       readonly profiles: readonly Profile[];
     },
   ): { readonly objects: Partial<ClusterObjects>; readonly preBind?: PreBindPlugin };

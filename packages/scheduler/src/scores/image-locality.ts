@@ -10,9 +10,11 @@ const BYTES_MAX_PER_CONTAINER = 1000 * 1024 * 1024;
 export const imageLocality: ScorePlugin = {
   name: 'ImageLocality',
   score({ pod }, { nodes }) {
-    const images = [...(pod.spec.initContainers ?? []), ...pod.spec.containers].map(({ image }) =>
-      withTag(image ?? ''),
-    );
+    const { initContainers = [], containers, volumes = [] } = pod.spec;
+    const images = [
+      ...[...initContainers, ...containers].map(({ image = '' }) => image),
+      ...volumes.flatMap(({ image }) => image?.reference ?? []),
+    ].map(withTag);
     const spread = images.map(
       (image) => nodes.filter((node) => node.imageBytes.has(image)).length / nodes.length,
     );

@@ -12,11 +12,13 @@ import { nodeAffinityScore } from './node-affinity.ts';
 import { leastAllocated } from './node-resources-fit.ts';
 import { podTopologySpreadScore } from './pod-topology-spread.ts';
 import { taintTolerationScore } from './taint-toleration.ts';
+import { volumeBindingScore } from './volume-binding.ts';
 
 export const scores: readonly { readonly plugin: ScorePlugin; readonly weight: number }[] = [
   { plugin: taintTolerationScore, weight: 3 },
   { plugin: nodeAffinityScore, weight: 2 },
   { plugin: leastAllocated, weight: 1 },
+  { plugin: volumeBindingScore, weight: 1 },
   { plugin: podTopologySpreadScore, weight: 2 },
   { plugin: interPodAffinityScore, weight: 2 },
   { plugin: balancedAllocation, weight: 1 },

@@ -58,7 +58,8 @@ export function requestedToCapacityRatio(
 
 export const leastAllocated = leastAllocatedOf();
 
-function scoreAt(shape: readonly UtilizationScore[], used: number): number {
+/** Returns the score from 0 to 100 for a utilization in percent, interpolating between the shape's points. */
+export function scoreAt(shape: readonly UtilizationScore[], used: number): number {
   const index = shape.findIndex(({ utilization }) => used <= utilization);
   const [before, after] = [shape[index - 1], shape[index]];
   if (after === undefined) return (shape.at(-1)?.score ?? 0) * SCORE_SCALE;

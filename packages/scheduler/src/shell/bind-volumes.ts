@@ -1,6 +1,5 @@
 import {
   BOUND_BY_CONTROLLER,
-  claimNamesOf,
   claimRefOf,
   type DeepReadonly,
   PersistentVolume,
@@ -10,8 +9,7 @@ import {
 import type { ControllerDeps } from '@kubelab/client';
 import type { AssumedWrites } from '../core/assumed-writes.ts';
 import type { ClusterObjects, PreBindPlugin } from '../core/framework.ts';
-import type { AnyPod } from '../core/pod-info.ts';
-import { isAccessible, volumeChooser, waitsForConsumer, whyUnbindable } from '../filters/volume-binding.ts';
+import { isAccessible, openClaims, volumeChooser, whyUnbindable } from '../filters/volume-binding.ts';
 
 type AnyClaim = DeepReadonly<PersistentVolumeClaim>;
 type AnyVolume = DeepReadonly<PersistentVolume>;
@@ -31,9 +29,9 @@ export function volumePreBind(
 ): PreBindPlugin {
   return {
     name: 'VolumeBinding',
-    hasWork: (pod) => openClaims(pod).length > 0,
+    hasWork: (pod) => openClaims(pod, objects).length > 0,
     async preBind(pod, nodeName, signal, node) {
-      const open = new Set(openClaims(pod));
+      const open = new Set(openClaims(pod, objects));
       if (open.size === 0) return;
       // Another pod may have taken a volume while this pod's devices were being prepared.
       const volumes = volumeChooser(open, objects)(node);
@@ -50,12 +48,6 @@ export function volumePreBind(
       }
     },
   };
-
-  function openClaims(pod: AnyPod): AnyClaim[] {
-    return claimNamesOf(pod)
-      .flatMap((name) => objects.volumeClaim(pod.metadata.namespace ?? '', name) ?? [])
-      .filter((claim) => waitsForConsumer(claim, objects));
-  }
 
   async function reserve(volume: AnyVolume, claim: AnyClaim): Promise<void> {
     if (volume.spec?.claimRef?.uid === claim.metadata.uid) return;

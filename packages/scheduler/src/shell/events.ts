@@ -22,6 +22,7 @@ import type { AnyNode } from '../core/node-info.ts';
 import type { Nominator } from '../core/nominations.ts';
 import { type AnyPod, type PodInfo, podInfoOf } from '../core/pod-info.ts';
 import type { SchedulingQueue } from '../core/queue.ts';
+import { isResizeDeferred, waitsForRoom } from '../core/resize.ts';
 
 /** What is known about an event, to find the pending pods that it may help. */
 export interface EventDetails {
@@ -36,6 +37,7 @@ export interface EventSinks {
   readonly queue: SchedulingQueue;
   readonly nominator: Nominator;
   isOurs(schedulerName: string | undefined): boolean;
+  preemptsForResize(pod: AnyPod): boolean;
   nowMs(): number;
   /** Requeues the waiting pods that the event may help. */
   readonly happened: (event: ClusterEvent, details?: EventDetails) => void;
@@ -118,10 +120,12 @@ export function watchCluster(informers: InformerFactory, sinks: EventSinks): Inf
 
   function setAssigned(old: AnyPod | undefined, pod: AnyPod): void {
     const key = objectKey(pod);
-    queue.delete(key);
     nominator.drop(key);
     const before = cache.placed(key);
     const after = cache.setPod(pod);
+    if (waitsForRoom(pod) && !isTerminating(pod) && sinks.preemptsForResize(pod)) enqueue(old, pod);
+    else queue.delete(key);
+
     const nodeName = pod.spec.nodeName ?? '';
     if (old === undefined || !isAssigned(old)) happened('AssignedPodAdd', { nodeName, change: { after } });
     if (before === undefined) return;
@@ -146,6 +150,10 @@ export function watchCluster(informers: InformerFactory, sinks: EventSinks): Inf
     const nominated = pod.status?.nominatedNodeName ?? '';
     if (nominated !== '') nominator.nominate(podInfoOf(pod), nominated);
     else if (old?.status?.nominatedNodeName) nominator.drop(key);
+    enqueue(old, pod);
+  }
+
+  function enqueue(old: AnyPod | undefined, pod: AnyPod): void {
     sinks.onWaiting?.(pod);
     if (old === undefined) queue.add(pod);
     else queue.update(pod, !isSameForScheduling(old, pod), sinks.nowMs());
@@ -171,6 +179,7 @@ function isAssigned(pod: AnyPod): boolean {
 function isSameToOthers(before: PodInfo, after: PodInfo): boolean {
   return (
     isTerminating(before.pod) === isTerminating(after.pod) &&
+    isResizeDeferred(before.pod) === isResizeDeferred(after.pod) &&
     semanticEqual(before.pod.metadata.labels, after.pod.metadata.labels) &&
     semanticEqual(before.requests, after.requests)
   );
@@ -198,6 +207,8 @@ export function nodeEvents(old: AnyNode, node: AnyNode): ClusterEvent[] {
   if (!semanticEqual(old.status?.allocatable, node.status?.allocatable)) events.push('NodeAllocatable');
   if (!semanticEqual(old.status?.declaredFeatures, node.status?.declaredFeatures))
     events.push('NodeDeclaredFeature');
+  if (!semanticEqual(old.spec?.podPreemptionPolicy, node.spec?.podPreemptionPolicy))
+    events.push('NodePreemptionPolicy');
   return events;
 }
 

@@ -19,7 +19,7 @@ interface Write {
 }
 
 function problems(plural: string, fields: Fields, { old, subresource, metadata }: Write = {}): string[] {
-  const resource = findResource('resource.k8s.io', plural === 'devicetaintrules' ? 'v1beta2' : 'v1', plural);
+  const resource = findResource('resource.k8s.io', 'v1', plural);
   assert.ok(resource, plural);
   const build = (parts: Fields): KubeObject => {
     const common = { name: 'x', uid: 'u', creationTimestamp: 't', resourceVersion: '1', ...metadata };
@@ -269,7 +269,7 @@ table(
     [
       'with wrong conditions',
       device({ conditions: [condition, { ...condition, status: 'Maybe', reason: 'a b' }] }),
-      /conditions\[1\]\.type: Duplicate value: "Ready"$/,
+      /conditions\[1\]: Duplicate value: "Ready"$/,
       /conditions\[1\]\.status: Unsupported value: "Maybe": supported values: "False", "True", "Unknown"$/,
       /conditions\[1\]\.reason: Invalid value: "a b": a condition reason must start with/,
     ],

@@ -145,7 +145,7 @@ export function whyUnscheduled(facts: Known<Pod, Unscheduled>, claim?: Explanati
   }
   const scheduled = getCondition(pod.status?.conditions, 'PodScheduled');
   // The rest of the message is about evicting other pods.
-  const [reasons = ''] = (scheduled?.message ?? '').split(/no new claims to deallocate|preemption:/);
+  const [reasons = ''] = (scheduled?.message ?? '').split('preemption:');
   const verdict = scheduled && said('condition PodScheduled', reasons);
   const obstacle =
     awaited !== undefined && awaited.object === undefined

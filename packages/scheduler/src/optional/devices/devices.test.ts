@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import {
   DeviceClass,
   type DeviceClaim,
+  DeviceTaintRule,
   type NewObject,
   Node,
   Pod,
@@ -210,7 +211,7 @@ test('a device is shared until its capacity is used up', async (t) => {
   );
   assert.deepEqual(
     shares.map((share) => share?.consumedCapacity),
-    [{ bandwidth: '5000000000' }, { bandwidth: '5000000000' }],
+    [{ bandwidth: '5G' }, { bandwidth: '5G' }],
   );
   assert.notEqual(shares[0]?.shareID, shares[1]?.shareID);
 });
@@ -347,13 +348,32 @@ test('a search that exceeds filterTimeout fails the scheduling attempt', async (
   assert.match(condition.message ?? '', /node c: timed out trying to allocate devices/);
 });
 
-test('without the DRAExtendedResource feature, a DeviceClass provides no extended resource', async (t) => {
-  const { client, settle, stop } = await start({ hasExtendedDevices: false });
+test('a DeviceTaintRule keeps pods off its devices until it is deleted', async (t) => {
+  const { client, placed, settle, stop } = await start();
   t.after(stop);
-  client.seed(Pod, newPod('p', { requests: { 'deviceclass.resource.kubernetes.io/gpu': '1' } }));
-  assert.equal(await settle('p'), undefined);
-  assert.match(
-    client.find(Pod, 'default/p')?.status?.conditions?.[0]?.message ?? '',
-    /2 Insufficient deviceclass/,
+  const taint = { key: 'broken', effect: 'NoSchedule' };
+  client.seed(DeviceTaintRule, { metadata: { name: 'r' }, spec: { deviceSelector: { all: true }, taint } });
+  client.seed(
+    ResourceClaim,
+    claim('c', one()),
+    claim('tolerant', {
+      requests: [{ name: 'gpu', exactly: { deviceClassName: 'gpu', tolerations: [{ operator: 'Exists' }] } }],
+    }),
   );
+  client.seed(Pod, using('p', 'c'), using('tolerant', 'tolerant'));
+  await placed('tolerant');
+  assert.equal(await settle('p'), undefined);
+
+  await client.delete(DeviceTaintRule, { name: 'r' });
+  await placed('p');
+});
+
+test('a pool that is being updated rules out only its own node for a claim that wants all devices', async (t) => {
+  const { client, placed, stop } = await start();
+  t.after(stop);
+  client.mutate(ResourceSlice, 'b', ({ spec }) => void (spec.pool.resourceSliceCount = 2));
+  const exactly = { deviceClassName: 'gpu', allocationMode: 'All' };
+  client.seed(ResourceClaim, claim('all', { requests: [{ name: 'gpu', exactly }] }));
+  client.seed(Pod, using('p', 'all'));
+  assert.equal(await placed('p'), 'a');
 });

@@ -11,9 +11,11 @@ import {
   type DeepReadonly,
   DeviceClass,
   isTerminating,
+  newestSlices,
   Pod,
   DeviceTaintRule,
   ResourceSlice,
+  semanticEqual,
 } from '@kubelab/api';
 import type { ControllerDeps } from '@kubelab/client';
 import { assert, oncePer } from '@kubelab/component-base';
@@ -25,7 +27,7 @@ import { anyChange } from '../../shell/events.ts';
 import { patchPodStatus } from '../../shell/pod-status.ts';
 import { readinessOf } from './core/binding-conditions.ts';
 import { devicesInUse } from './core/in-use.ts';
-import { newestSlices, poolsFor, withTaints } from './core/pools.ts';
+import { poolsFor, withTaints } from './core/pools.ts';
 import {
   type AnyClaim,
   type AnyDeviceClass,
@@ -47,9 +49,7 @@ const PLAN_LIFE_MS = 1_000;
 const READINESS_POLL_MS = 5_000;
 
 export interface LedgerDeps extends Omit<ControllerDeps, 'log'> {
-  /** Whether the cluster serves DeviceTaintRules. */
-  readonly hasTaintRules: boolean;
-  readonly hasExtendedDevices: boolean;
+  readonly wholeCapacities: boolean;
   readonly profiles: readonly Profile[];
 }
 
@@ -88,7 +88,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     this.#claims = new ClaimCache(informers, () => this.#forget());
     this.#writer = new ClaimWriter({ client, clock, cache: this.#claims });
     this.#slices = informers.of(ResourceSlice);
-    this.#taintRules = deps.hasTaintRules ? informers.of(DeviceTaintRule) : undefined;
+    this.#taintRules = informers.of(DeviceTaintRule);
     this.#classes = informers.of(DeviceClass);
     const classChanged = () => void (this.#plan = undefined);
     this.#classes.addHandler(anyChange(classChanged));
@@ -106,10 +106,15 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     };
     this.#slices.addHandler(anyChange(slicesChanged));
     const rulesChanged = () => {
-      slicesChanged();
+      this.#pools = undefined;
+      this.#plan = undefined;
       onReady();
     };
-    this.#taintRules?.addHandler(anyChange(rulesChanged));
+    this.#taintRules.addHandler({
+      onAdd: rulesChanged,
+      onUpdate: (old, rule) => !semanticEqual(old.spec, rule.spec) && rulesChanged(),
+      onDelete: rulesChanged,
+    });
   }
 
   planFor(pod: AnyPod): PodPlan | string | undefined {
@@ -128,9 +133,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
   }
 
   #classFor(resource: string): AnyDeviceClass | undefined {
-    return this.#deps.hasExtendedDevices && resource.includes('/')
-      ? classForResource(resource, this.#classes.list())
-      : undefined;
+    return resource.includes('/') ? classForResource(resource, this.#classes.list()) : undefined;
   }
 
   #makePlan(pod: AnyPod): PodPlan | string | undefined {
@@ -212,6 +215,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
       // No device can be chosen until the CEL selectors have loaded.
       pools: selectors === undefined ? [] : this.#poolsFor(node),
       inUse: (this.#inUse ??= this.#findInUse()),
+      wholeCapacities: this.#deps.wholeCapacities,
       deviceClass: (name) => this.#classes.get(name),
       matches: (expression, driver, device) => selectors?.matches(expression, driver, device) ?? false,
       newShareId: () => this.#deps.random.uuid(),
@@ -221,7 +225,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
 
   #poolsFor(node: AnyNode): readonly Pool[] {
     if (this.#pools === undefined) {
-      const newest = newestSlices(withTaints(this.#slices.list(), this.#taintRules?.list()));
+      const newest = newestSlices(withTaints(this.#slices.list(), this.#taintRules.list()));
       this.#pools = oncePer((each: AnyNode) => poolsFor(each, newest));
     }
     return this.#pools(node);
@@ -331,17 +335,16 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
 
   /**
    * Called if no node fits the pod. Deallocates one claim whose existing allocation ruled out a node,
-   * provided that no other pod uses the claim. Returns upstream's message for the event.
+   * provided that no other pod uses the claim. Returns upstream's message for the event if it did.
    */
-  deallocateFor(pod: AnyPod): string {
+  deallocateFor(pod: AnyPod): string | undefined {
     const { plan } = this.#plan?.pod === pod ? this.#plan : { plan: undefined };
-    if ((pod.spec.resourceClaims ?? []).length === 0) return 'no new claims to deallocate';
     const idle = (plan instanceof PodPlan ? [...plan.refused] : []).find(({ status }) =>
       (status?.reservedFor ?? []).every(
         ({ uid, resource }) => resource === Pod.resource && uid === pod.metadata.uid,
       ),
     );
-    if (idle === undefined) return 'still not schedulable';
+    if (idle === undefined) return undefined;
     // Deallocating updates the claim, and that update requeues the pod.
     void this.#writer.deallocate(idle).catch(harmless('the next scheduling attempt retries'));
     return 'deallocation of ResourceClaim completed';

@@ -14,14 +14,11 @@ import { DeviceLedger } from './ledger.ts';
 import { dynamicResourcesScore } from './score.ts';
 
 export const devices: OptionalPart = {
-  filter: { plugin: dynamicResources, before: 'PodTopologySpread' },
+  filter: { plugin: dynamicResources, before: 'NodeDeclaredFeatures' },
   score: { plugin: dynamicResourcesScore, weight: 2 },
-  start(deps, happened, { hasDeviceTaintRules = false, hasExtendedDevices = true, profiles }) {
+  start(deps, happened, { wholeCapacities = false, profiles }) {
     const changed = () => happened('Device');
-    const ledger = new DeviceLedger(
-      { ...deps, hasTaintRules: hasDeviceTaintRules, hasExtendedDevices, profiles },
-      changed,
-    );
+    const ledger = new DeviceLedger({ ...deps, wholeCapacities, profiles }, changed);
     deps.informers.of(ResourceClaim).addHandler(anyChange(changed));
     deps.informers.of(ResourceSlice).addHandler(anyChange(changed));
     deps.informers.of(DeviceClass).addHandler(anyChange(() => happened('DeviceClass')));

@@ -3,7 +3,7 @@ import { oncePer } from '@kubelab/component-base';
 import { type DevicePlan, type Rejection, unresolvable } from '../../core/framework.ts';
 import type { AnyNode } from '../../core/node-info.ts';
 import type { AnyPod } from '../../core/pod-info.ts';
-import { AllocationError, chooseDevices } from './core/allocate.ts';
+import { AllocationError, chooseDevices, supportsSkipping } from './core/allocate.ts';
 import { readinessOf } from './core/binding-conditions.ts';
 import { type ExtendedRequests, extendedRequests } from './core/extended-resources.ts';
 import { allocationOf } from './core/result.ts';
@@ -79,6 +79,8 @@ export class PodPlan implements DevicePlan {
     const unusable = claims.filter((claim) => {
       const selector = claim.status?.allocation?.nodeSelector;
       if (selector !== undefined && !nodeSelectorMatcher(selector)(node)) return true;
+      const results = claim.status?.allocation?.devices?.results ?? [];
+      if (!results.every(({ skipNodeOperations }) => supportsSkipping(node, skipNodeOperations))) return true;
       return claim.status?.allocation !== undefined && readinessOf(claim, nowMs).is === 'failed';
     });
     for (const claim of unusable) this.refused.add(claim);

@@ -1,9 +1,16 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import type { Device, DeviceClass, DeviceClaim, DeviceRequest, ResourceSliceSpec } from '@kubelab/api';
+import {
+  type Device,
+  type DeviceClass,
+  type DeviceClaim,
+  type DeviceRequest,
+  newestSlices,
+  type ResourceSliceSpec,
+} from '@kubelab/api';
 import { DeviceSelectors } from '@kubelab/cel/devices';
 import { AllocationError, chooseDevices } from './allocate.ts';
-import { newestSlices, poolsFor } from './pools.ts';
+import { poolsFor } from './pools.ts';
 import { allocationOf } from './result.ts';
 import type { AnyClaim, AnySlice, DeviceWorld } from './types.ts';
 
@@ -23,6 +30,8 @@ interface World {
   /** IDs of devices that are allocated to other claims. */
   readonly taken?: readonly string[];
   readonly classes?: readonly DeviceClass[];
+  readonly declaredFeatures?: string[];
+  readonly wholeCapacities?: boolean;
 }
 
 /** Returns each claim's chosen devices as `request=device`, or the reason why allocation failed. */
@@ -32,7 +41,14 @@ function choose(input: World): readonly (readonly string[])[] | string {
   return found.map(({ devices }) => (devices?.results ?? []).map((one) => `${one.request}=${one.device}`));
 }
 
-function allocate({ slices, claims, taken = [], classes = [] }: World) {
+function allocate({
+  slices,
+  claims,
+  taken = [],
+  classes = [],
+  declaredFeatures,
+  wholeCapacities = false,
+}: World) {
   const pool = { name: 'p', generation: 1, resourceSliceCount: slices.length };
   const ofPool = slices.map(
     (spec, index): AnySlice => ({
@@ -58,7 +74,8 @@ function allocate({ slices, claims, taken = [], classes = [] }: World) {
   };
   const known = new Map([any, ...classes].map((one) => [one.metadata.name, one]));
   const world: DeviceWorld = {
-    node: NODE,
+    node: { ...NODE, status: { declaredFeatures } },
+    wholeCapacities,
     pools: poolsFor(NODE, newestSlices(ofPool)),
     inUse: {
       whole: new Set(taken.map((name) => `${DRIVER}/p/${name}`)),
@@ -248,7 +265,8 @@ const cases: Record<string, World & { readonly gives: readonly (readonly string[
   'rejects a claim for more than 32 devices': {
     slices: [{ devices: plain(...Array.from({ length: 40 }, (_, index) => `d${index}`)) }],
     claims: [{ requests: [request('r', { count: 33 })] }],
-    gives: 'claim default/c0: number of requested devices 33 exceeds the claim limit of 32',
+    gives:
+      'claim default/c0, request r: adding 33 devices exceeds the claim limit of 32, with 0 already accounted for',
   },
   'reports a missing device class': {
     slices: [{ devices: plain('d0') }],
@@ -319,7 +337,71 @@ test('an allocation includes a nodeSelector for all its devices and the config f
     nodeSelectorTerms: [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: ['a'] }] }],
   });
   assert.deepEqual(found.devices?.config, [
-    { source: 'FromClass', requests: ['r'], ...opaque({ mode: 'slow' }) },
+    { source: 'FromClass', ...opaque({ mode: 'slow' }) },
     { source: 'FromClaim', ...opaque({ mode: 'fast' }) },
   ]);
+});
+
+test('with list attributes, matching devices all share a value, and distinct devices share none', () => {
+  const devices = [[0, 1], [1, 2], [2, 0], [1], [3]].map((ints, index) => ({
+    name: `d${index}`,
+    attributes: { numa: { ints } },
+  }));
+  const constrained = (kind: string, count: number) =>
+    choose({
+      slices: [{ devices: [...devices, numa('single', 2)] }],
+      claims: [{ requests: [request('r', { count })], constraints: [{ [kind]: `${DRIVER}/numa` }] }],
+    });
+  assert.deepEqual(constrained('matchAttribute', 3), [['r=d0', 'r=d1', 'r=d3']]);
+  assert.equal(constrained('matchAttribute', 4), NONE);
+  assert.deepEqual(constrained('distinctAttribute', 3), [['r=d0', 'r=d4', 'r=single']]);
+});
+
+test("constraints ignore a version's build metadata", () => {
+  const devices = ['a', 'b'].map((name) => ({ name, attributes: { v: { version: `1.0.0+${name}` } } }));
+  const claim = { requests: [request('r', { count: 2 })], constraints: [{ matchAttribute: `${DRIVER}/v` }] };
+  assert.deepEqual(choose({ slices: [{ devices }], claims: [claim] }), [['r=a', 'r=b']]);
+});
+
+const resultsOf = (input: World) => {
+  const found = allocate(input);
+  return typeof found === 'string'
+    ? assert.fail(found)
+    : found.flatMap(({ devices }) => devices?.results ?? []);
+};
+const requestPolicy = { default: '200m', validRange: { min: '200m', step: '200m' } };
+const SHARED: Device = {
+  name: 'd',
+  allowMultipleAllocations: true,
+  capacity: { cores: { value: '2', requestPolicy } },
+};
+const cores = (amount: string, rest = {}) => ({
+  requests: [request('r', { capacity: { requests: { [`${DRIVER}/cores`]: amount } }, ...rest })],
+});
+
+test('a capacity request is rounded up to a fractional step, and may name the driver', () => {
+  const world = { slices: [{ devices: [SHARED] }], claims: [cores('450m')] };
+  assert.deepEqual(resultsOf(world)[0]?.consumedCapacity, { cores: '600m' });
+  assert.deepEqual(resultsOf({ ...world, wholeCapacities: true })[0]?.consumedCapacity, { cores: '1' });
+});
+
+test('admin access takes neither a device nor its capacity', () => {
+  const admin = { adminAccess: true };
+  const shares = resultsOf({ slices: [{ devices: [SHARED] }], claims: [cores('2', admin), cores('2')] });
+  assert.deepEqual(
+    shares.map(({ shareID }) => shareID),
+    [undefined, 'share'],
+  );
+  const claims = [{ requests: [request('r', admin)] }, { requests: [request('r')] }];
+  assert.deepEqual(choose({ slices: [{ devices: plain('d') }], claims }), [['r=d'], ['r=d']]);
+});
+
+test('a device with skipNodeOperations needs a node that declares the feature, and passes the field on', () => {
+  const world = {
+    slices: [{ devices: plain('d'), skipNodeOperations: ['*'] }],
+    claims: [{ requests: [request('r')] }],
+  };
+  assert.equal(choose(world), NONE);
+  const [result] = resultsOf({ ...world, declaredFeatures: ['DRAOptionalNodeOperations'] });
+  assert.deepEqual(result?.skipNodeOperations, ['*']);
 });

@@ -14,7 +14,8 @@ import {
   untolerated,
 } from '@kubelab/api';
 import { errorMessage, must } from '@kubelab/component-base';
-import { amountsOf, capacityTaken, isCapacityLeft } from './capacity.ts';
+import type { AnyNode } from '../../../core/node-info.ts';
+import { amountsOf, capacityTaken, capacityWanted, isCapacityLeft } from './capacity.ts';
 import { Constraint } from './constraints.ts';
 import { Counters } from './counters.ts';
 import type { AnyClaim, AnyDeviceClass, Candidate, Capacity, DeviceWorld } from './types.ts';
@@ -27,6 +28,8 @@ const DEVICES_PER_CLAIM_MAX = 32;
 const STEPS_MAX = 50_000;
 const STEPS_PER_TIME_CHECK = 100;
 const TAINT_EFFECTS = ['NoSchedule', 'NoExecute'];
+const MISSING_KEY_HINT =
+  '. consider using CEL optional chaining (.? followed by orValue()) or guarding the check with has() for optional fields';
 
 /**
  * Fails the scheduling attempt on all nodes. Thrown if the claim or its DeviceClass is invalid, or if the
@@ -36,6 +39,9 @@ export class AllocationError extends Error {
   override readonly name = 'AllocationError';
 }
 
+/** Rules out one node, because a request for all devices cannot know yet which devices the node has. */
+class UnreadyPool extends Error {}
+
 export type AnyRequest = DeepReadonly<ExactDeviceRequest | DeviceSubRequest>;
 
 /** A device that was chosen for a claim. */
@@ -44,7 +50,7 @@ export interface Choice {
   readonly candidate: Candidate;
   /**
    * The share of the device's capacity that this claim consumes. Only set if several claims may use the
-   * device.
+   * device, and the request is not for admin access.
    */
   readonly share: Capacity | undefined;
   /**
@@ -89,7 +95,20 @@ export function chooseDevices(
   claims: readonly AnyClaim[],
   world: DeviceWorld,
 ): readonly (readonly Choice[])[] | string {
-  return new Search(claims, world).run();
+  try {
+    return new Search(claims, world).run();
+  } catch (error) {
+    if (error instanceof UnreadyPool) return error.message;
+    throw error;
+  }
+}
+
+/** Reports whether the node's kubelet supports a device's `skipNodeOperations`, if it has any. */
+export function supportsSkipping({ status }: AnyNode, skipNodeOperations: readonly string[] = []): boolean {
+  return (
+    skipNodeOperations.length === 0 ||
+    status?.declaredFeatures?.includes('DRAOptionalNodeOperations') === true
+  );
 }
 
 class Search {
@@ -97,11 +116,8 @@ class Search {
   readonly #candidates: readonly Candidate[];
   readonly #counters: Counters;
   readonly #claims: readonly OpenClaim[];
-  /**
-   * The devices chosen for exclusive use, each mapped to its claims. A device can have several claims only if
-   * admin access is used.
-   */
-  readonly #taken = new Map<string, OpenClaim[]>();
+  /** The IDs of the devices chosen for exclusive use. Admin access leaves a device free. */
+  readonly #taken = new Set<string>();
   /** For each shared device, the capacity of each share that has been chosen so far. */
   readonly #shares = new Map<string, Capacity[]>();
   #steps = 0;
@@ -128,11 +144,15 @@ class Search {
         ? firstAvailable.map((wanted) => this.#option(claim, `${name}/${wanted.name}`, wanted))
         : [this.#option(claim, name, exactly)],
     );
-    const least = options.reduce((sum, all) => sum + Math.min(...all.map(({ count }) => count)), 0);
-    if (least > DEVICES_PER_CLAIM_MAX)
-      throw new AllocationError(
-        `claim ${objectKey(claim)}: number of requested devices ${least} exceeds the claim limit of ${DEVICES_PER_CLAIM_MAX}`,
-      );
+    let total = 0;
+    for (const [index, { name }] of requests.entries()) {
+      const least = Math.min(...must(options[index]).map(({ count }) => count));
+      if (total + least > DEVICES_PER_CLAIM_MAX)
+        throw new AllocationError(
+          `claim ${objectKey(claim)}, request ${name}: adding ${least} devices exceeds the claim limit of ${DEVICES_PER_CLAIM_MAX}, with ${total} already accounted for`,
+        );
+      total += least;
+    }
     return {
       claim,
       requests: options,
@@ -152,11 +172,11 @@ class Search {
     if (unready !== undefined) {
       const state = unready.state === 'incomplete' ? 'being updated' : 'invalid';
       const why = `asks for all devices, but resource pool ${unready.id} is currently ${state}`;
-      throw new AllocationError(`${where}: ${why}`);
+      throw new UnreadyPool(`${where}: ${why}`);
     }
     const all = this.#candidates.filter(
       (candidate) =>
-        this.#isSelected(claim, option, candidate) && this.#shareOf(option, candidate) !== undefined,
+        this.#isSelected(claim, option, candidate) && this.#shareOf(option, candidate, []) !== undefined,
     );
     return { ...option, count: all.length, all };
   }
@@ -218,14 +238,18 @@ class Search {
     return outcome;
   }
 
-  #isFree(open: OpenClaim, { wanted }: Option, { id }: Candidate): boolean {
-    const owners = this.#taken.get(id) ?? [];
-    if (isAdmin(wanted)) return !owners.includes(open);
-    return owners.length === 0 && !this.#world.inUse.whole.has(id);
+  #isFree(open: OpenClaim, { wanted }: Option, { id, device }: Candidate): boolean {
+    const isShared = device.allowMultipleAllocations === true;
+    if (!isAdmin(wanted) && (this.#taken.has(id) || this.#world.inUse.whole.has(id))) return false;
+    if (isShared) return true;
+    // The driver may have stopped offering a device for sharing while it still has shares.
+    return (
+      !open.chosen.some(({ candidate }) => candidate.id === id) && (isAdmin(wanted) || !this.#hasShares(id))
+    );
   }
 
   /** Reports whether the device matches the CEL selectors of both the DeviceClass and the request. */
-  #isSelected(claim: AnyClaim, { wanted, deviceClass }: Option, { device, slice }: Candidate): boolean {
+  #isSelected(claim: AnyClaim, { wanted, deviceClass }: Option, { id, device, slice }: Candidate): boolean {
     const lists = [
       [`class ${deviceClass.metadata.name}`, deviceClass.spec.selectors ?? []],
       [`claim ${objectKey(claim)}`, wanted.selectors ?? []],
@@ -235,31 +259,46 @@ class Search {
         try {
           return this.#world.matches(cel?.expression ?? '', slice.spec.driver, device);
         } catch (error) {
+          const why = errorMessage(error);
+          const hint = why.includes('no such key:') ? MISSING_KEY_HINT : '';
           throw new AllocationError(
-            `${owner}: selector #${index}: CEL runtime error: ${errorMessage(error)}`,
+            `${owner}: selector #${index} on device ${id}: CEL runtime error: ${why}${hint}`,
           );
         }
       }),
     );
   }
 
-  /** Returns the device capacity that the request would consume, or undefined if not enough is left. */
-  #shareOf({ wanted }: Option, { id, device }: Candidate): Capacity | undefined {
-    const share = capacityTaken(device, wanted.capacity?.requests);
-    if (share === undefined) return undefined;
-    const used = [this.#world.inUse.capacity.get(id), ...(this.#shares.get(id) ?? []).map(amountsOf)];
-    return isCapacityLeft(device, share, used) ? share : undefined;
+  /**
+   * Returns the device capacity that the request would consume, or undefined if not enough is left after the
+   * amounts in `used`. With admin access, the wanted capacity only selects devices.
+   */
+  #shareOf(
+    { wanted }: Option,
+    candidate: Candidate,
+    used: Parameters<typeof isCapacityLeft>[2],
+  ): Capacity | undefined {
+    const { device } = candidate;
+    const amounts = capacityWanted(candidate, wanted.capacity?.requests);
+    if (amounts === undefined) return undefined;
+    if (isAdmin(wanted)) return isCapacityLeft(device, amounts, []) ? {} : undefined;
+
+    const share = capacityTaken(device, amounts, this.#world.wholeCapacities === true);
+    return share !== undefined && isCapacityLeft(device, share, used) ? share : undefined;
   }
 
   #take(open: OpenClaim, option: Option, candidate: Candidate): boolean {
-    const { id, device, pool } = candidate;
+    const { id, device, slice, pool } = candidate;
     const { wanted, name } = option;
-    const capacity = this.#shareOf(option, candidate);
+    const { node, inUse } = this.#world;
+    const used = [inUse.capacity.get(id), ...(this.#shares.get(id) ?? []).map(amountsOf)];
+    const capacity = this.#shareOf(option, candidate, used);
     const taints = (device.taints ?? []) as readonly DeviceTaint[];
     if (capacity === undefined || untolerated(taints, wanted.tolerations, TAINT_EFFECTS) !== undefined)
       return false;
-    const isShared = device.allowMultipleAllocations === true;
-    const needsCounters = !(isShared && this.#hasShares(id));
+    if (!supportsSkipping(node, slice.spec.skipNodeOperations)) return false;
+
+    const needsCounters = !isAdmin(wanted) && !this.#hasShares(id);
     if (needsCounters && !this.#counters.take(pool, device)) return false;
     const refusing = open.constraints.findIndex((constraint) => !constraint.add(name, candidate));
     if (refusing >= 0) {
@@ -270,9 +309,11 @@ class Search {
         `claim ${objectKey(open.claim)}, request ${name}: cannot add device ${id} because a claim constraint would not be satisfied`,
       );
     }
-    if (isShared) this.#shares.set(id, [...(this.#shares.get(id) ?? []), capacity]);
-    else this.#taken.set(id, [...(this.#taken.get(id) ?? []), open]);
-    open.chosen.push({ option, candidate, needsCounters, share: isShared ? capacity : undefined });
+
+    const share = device.allowMultipleAllocations === true && !isAdmin(wanted) ? capacity : undefined;
+    if (share !== undefined) this.#shares.set(id, [...(this.#shares.get(id) ?? []), share]);
+    else if (!isAdmin(wanted)) this.#taken.add(id);
+    open.chosen.push({ option, candidate, needsCounters, share });
     return true;
   }
 
@@ -280,8 +321,8 @@ class Search {
   #giveBack(open: OpenClaim): void {
     const { option, candidate, needsCounters, share } = must(open.chosen.pop());
     const { id, device, pool } = candidate;
-    if (share === undefined) this.#taken.set(id, (this.#taken.get(id) ?? []).slice(0, -1));
-    else this.#shares.set(id, (this.#shares.get(id) ?? []).slice(0, -1));
+    if (share !== undefined) this.#shares.set(id, (this.#shares.get(id) ?? []).slice(0, -1));
+    else if (!isAdmin(option.wanted)) this.#taken.delete(id);
     for (const constraint of open.constraints) constraint.remove(option.name);
     if (needsCounters) this.#counters.giveBack(pool, device);
   }

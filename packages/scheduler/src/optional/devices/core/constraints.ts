@@ -1,16 +1,17 @@
 /**
  * Pure checks for a claim's constraints, which require its devices to have matching or distinct values for an
- * attribute.
+ * attribute. An attribute can be a list. Matching devices must then have a value in common, and distinct
+ * devices must have none.
  */
-import type { DeepReadonly, DeviceConstraint } from '@kubelab/api';
+import type { DeepReadonly, DeviceAttribute, DeviceConstraint } from '@kubelab/api';
 import type { Candidate } from './types.ts';
 
 export class Constraint {
   readonly #requests: readonly string[];
   readonly #attribute: string;
   readonly #isDistinct: boolean;
-  /** The value of `#attribute` for each device that has been chosen so far. */
-  readonly #values: string[] = [];
+  /** The values of `#attribute` for each device that has been chosen so far. */
+  readonly #values: ReadonlySet<string>[] = [];
 
   constructor(constraint: DeepReadonly<DeviceConstraint>) {
     const { requests = [], matchAttribute, distinctAttribute } = constraint;
@@ -24,11 +25,15 @@ export class Constraint {
    */
   add(name: string, candidate: Candidate): boolean {
     if (!this.#concerns(name)) return true;
-    const value = attributeOf(candidate, this.#attribute);
-    if (value === undefined) return false;
-    const isKnown = this.#values.includes(value);
-    if (this.#values.length > 0 && isKnown === this.#isDistinct) return false;
-    this.#values.push(value);
+    const attribute = attributeOf(candidate, this.#attribute);
+    if (attribute === undefined) return false;
+
+    const values = valuesOf(attribute);
+    const isAllowed = this.#isDistinct
+      ? this.#values.every((others) => others.isDisjointFrom(values))
+      : values.values().some((value) => this.#values.every((others) => others.has(value)));
+    if (!isAllowed) return false;
+    this.#values.push(values);
     return true;
   }
 
@@ -47,10 +52,18 @@ export class Constraint {
  * Looks up a device attribute such as `gpu.example.com/model`. The device may omit the prefix for its own
  * driver's attributes.
  */
-function attributeOf({ device, slice }: Candidate, name: string): string | undefined {
+function attributeOf({ device, slice }: Candidate, name: string): DeepReadonly<DeviceAttribute> | undefined {
   const slash = name.indexOf('/');
   const isOwn = name.slice(0, slash) === slice.spec.driver;
-  const attribute =
-    device.attributes?.[name] ?? (isOwn ? device.attributes?.[name.slice(slash + 1)] : undefined);
-  return attribute === undefined ? undefined : JSON.stringify(attribute);
+  return device.attributes?.[name] ?? (isOwn ? device.attributes?.[name.slice(slash + 1)] : undefined);
+}
+
+/** Returns the values with their type, so that 1 and "1" differ. A version's build metadata is ignored. */
+function valuesOf(attribute: DeepReadonly<DeviceAttribute>): ReadonlySet<string> {
+  const { int, ints, bool, bools, string, strings, version, versions } = attribute;
+  const plain = [int ?? bool ?? string ?? ints ?? bools ?? strings ?? []].flat();
+  return new Set([
+    ...plain.map((value) => `${typeof value} ${value}`),
+    ...[version ?? versions ?? []].flat().map((value) => `version ${value.split('+')[0]}`),
+  ]);
 }

@@ -35,22 +35,6 @@ export function withTaints(
 }
 
 /**
- * Groups slices by pool, and keeps only each pool's newest generation. The driver is about to replace the
- * older slices.
- */
-export function newestSlices(slices: readonly AnySlice[]): ReadonlyMap<string, readonly AnySlice[]> {
-  const byPool = Map.groupBy(slices, ({ spec }) => `${spec.driver}/${spec.pool.name}`);
-  for (const [pool, all] of byPool) {
-    const newest = Math.max(...all.map(({ spec }) => spec.pool.generation));
-    byPool.set(
-      pool,
-      all.filter(({ spec }) => spec.pool.generation === newest),
-    );
-  }
-  return byPool;
-}
-
-/**
  * Returns the pools that have devices for the node, in the order in which they are tried: sorted by name, but
  * with pools that have binding conditions last.
  */

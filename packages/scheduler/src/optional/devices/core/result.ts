@@ -2,7 +2,7 @@
 import type { AllocationResult, DeepReadonly, NodeSelector, NodeSelectorTerm } from '@kubelab/api';
 import { semanticEqual } from '@kubelab/api';
 import type { AnyNode } from '../../../core/node-info.ts';
-import type { Choice } from './allocate.ts';
+import type { Choice, Option } from './allocate.ts';
 import type { AnyClaim } from './types.ts';
 
 type Results = NonNullable<NonNullable<AllocationResult['devices']>['results']>;
@@ -29,6 +29,7 @@ function resultOf({ option, candidate, share }: Choice, newShareId: () => string
   const { wanted, name: request } = option;
   const { bindingConditions = [], bindingFailureConditions = [] } = device;
   const { tolerations = [] } = wanted;
+  const { skipNodeOperations = [] } = slice.spec;
   return {
     request,
     driver: slice.spec.driver,
@@ -40,6 +41,7 @@ function resultOf({ option, candidate, share }: Choice, newShareId: () => string
       : { tolerations: tolerations.map((toleration) => ({ ...toleration })) }),
     ...(share === undefined ? {} : { shareID: newShareId() }),
     ...(share === undefined || Object.keys(share).length === 0 ? {} : { consumedCapacity: { ...share } }),
+    ...(skipNodeOperations.length === 0 ? {} : { skipNodeOperations: [...skipNodeOperations] }),
     ...(bindingConditions.length === 0 ? {} : { bindingConditions: [...bindingConditions] }),
     ...(bindingFailureConditions.length === 0
       ? {}
@@ -49,7 +51,8 @@ function resultOf({ option, candidate, share }: Choice, newShareId: () => string
 
 /**
  * Returns the driver configuration for the allocation. Each DeviceClass's configuration appears once, and
- * lists the requests that use the class. The claim's own configuration comes last.
+ * lists the requests that use the class. The claim's own configuration comes last. An entry that applies to all
+ * requests lists none.
  */
 function configurationsOf(claim: AnyClaim, choices: readonly Choice[]): Configurations {
   const requests = claim.spec.devices?.requests ?? [];
@@ -59,11 +62,15 @@ function configurationsOf(claim: AnyClaim, choices: readonly Choice[]): Configur
   );
   const byClass = Map.groupBy(options, ({ deviceClass }) => deviceClass);
   const names = new Set(options.flatMap(({ name }) => [name, name.split('/')[0] ?? '']));
+  const limitedTo = (only: readonly string[]) => {
+    const isListed = ({ name }: Option) => only.includes(name) || only.includes(name.split('/')[0] ?? '');
+    return only.length === 0 || options.every(isListed) ? {} : { requests: [...only] };
+  };
   return [
     ...[...byClass].flatMap(([{ spec }, users]) =>
       (spec.config ?? []).map(({ opaque }) => ({
         source: 'FromClass',
-        requests: users.map(({ name }) => name),
+        ...limitedTo(users.map(({ name }) => name)),
         ...copied(opaque),
       })),
     ),
@@ -71,7 +78,7 @@ function configurationsOf(claim: AnyClaim, choices: readonly Choice[]): Configur
       .filter(({ requests: only = [] }) => only.length === 0 || only.some((name) => names.has(name)))
       .map(({ opaque, requests: only = [] }) => ({
         source: 'FromClaim',
-        ...(only.length === 0 ? {} : { requests: [...only] }),
+        ...limitedTo(only),
         ...copied(opaque),
       })),
   ];

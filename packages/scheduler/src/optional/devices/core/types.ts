@@ -52,6 +52,8 @@ export interface DeviceWorld {
   readonly node: AnyNode;
   readonly pools: readonly Pool[];
   readonly inUse: DevicesInUse;
+  /** If true, the steps of a device's request policy are rounded up to integers. */
+  readonly wholeCapacities?: boolean;
   deviceClass(name: string): AnyDeviceClass | undefined;
   /** Reports whether the CEL expression matches the device. Throws if the expression cannot be evaluated. */
   matches(expression: string, driver: string, device: AnyDevice): boolean;
