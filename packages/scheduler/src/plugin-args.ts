@@ -116,7 +116,8 @@ const KINDS: Readonly<Record<string, PluginKind>> = {
   DynamicResources: {
     shape: { filterTimeout: 'any', bindingTimeout: 'any' },
     make: ({ filterTimeout }: { readonly filterTimeout?: string | null }) => {
-      const deviceSearchMs = parseDuration(filterTimeout ?? '0s');
+      if (filterTimeout === undefined || filterTimeout === null) return {};
+      const deviceSearchMs = parseDuration(filterTimeout);
       if (deviceSearchMs === undefined || deviceSearchMs < 0)
         throw new Error('filterTimeout must be a duration of 0s or more');
       return { deviceSearchMs };

@@ -128,6 +128,6 @@ test('ignoredFields lists the configuration fields that have no effect', () => {
 test('filterTimeout may be null, as kube-scheduler writes it when the feature is off', () => {
   const limitOf = (filterTimeout: string | null) =>
     buildProfile({ pluginConfig: [{ name: 'DynamicResources', args: { filterTimeout } }] }).deviceSearchMs;
-  assert.deepEqual([limitOf(null), limitOf('2s')], [0, 2000]);
+  assert.deepEqual([limitOf(null), limitOf('2s')], [10_000, 2000]);
   assert.throws(() => limitOf('soon'), /filterTimeout must be a duration/);
 });

@@ -24,6 +24,7 @@ export const defaultPlugins: PluginRegistry = {
 };
 
 export const DEFAULT_SCHEDULER_NAME = 'default-scheduler';
+const DEVICE_SEARCH_MS = 10_000;
 const PREEMPTION = 'DefaultPreemption';
 /**
  * Upstream plugins whose behavior is built into this scheduler instead of being implemented as filter or
@@ -90,7 +91,9 @@ export function buildProfile(
         weight: entryAt('score', plugin.name)?.weight ?? weight,
       })),
     preemption: configured.get(PREEMPTION)?.preemption,
-    deviceSearchMs: configured.get('DynamicResources')?.deviceSearchMs,
+    deviceSearchMs: features.enabled('DRASchedulerFilterTimeout')
+      ? (configured.get('DynamicResources')?.deviceSearchMs ?? DEVICE_SEARCH_MS)
+      : 0,
     percentageOfNodesToScore: config.percentageOfNodesToScore,
     canPreempt: entryAt('postFilter', PREEMPTION) !== undefined,
     preemptsForResize:

@@ -19,7 +19,6 @@ export const FEATURE_GAPS: Readonly<Record<string, string>> = {
   CPUManagerPolicyOptions: 'The option `prefer-align-cpus-by-uncorecache` is rejected.',
   CustomCPUCFSQuotaPeriod: `The period is always 100 ms. ${CONFIG} \`cpuCFSQuotaPeriod\`.`,
   DisableCPUQuotaWithExclusiveCPUs: 'Containers with exclusive CPUs keep their CPU quota.',
-  DRASchedulerFilterTimeout: 'Allocation also stops after 50,000 steps, whatever `filterTimeout` allows.',
   ExternalServiceAccountTokenSigner: '`--service-account-signing-endpoint` is rejected.',
   GracefulNodeShutdownBasedOnPodPriority: `${CONFIG} \`shutdownGracePeriodByPodPriority\`.`,
   HugepageAwareEviction: 'Nodes have no huge pages.',

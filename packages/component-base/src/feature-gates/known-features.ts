@@ -40,6 +40,7 @@ const EFFECTS: Readonly<Partial<Record<Feature, string>>> = {
   DRANodeAllocatableResources: '`nodeAllocatableResources` in devices',
   DRAOptionalNodeOperations: '`skipNodeOperations` in ResourceSlices',
   DRAResourceClaimGranularStatusAuthorization: 'separate permissions for parts of ResourceClaim status',
+  DRASchedulerFilterTimeout: "the time limit for choosing a pod's devices",
   EmptyDirVolumeMode: '`mode` in emptyDir volumes',
   EnvFiles: '`fileKeyRef` in environment variables',
   GenericWorkload: 'gang scheduling and a protection finalizer for PodGroups',

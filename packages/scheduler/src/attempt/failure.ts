@@ -6,7 +6,7 @@
  * In Kubernetes: `handleSchedulingFailure` in pkg/scheduler/schedule_one.go, and the PostFilter extension
  * point.
  */
-import { errorMessage } from '@kubelab/component-base';
+import { errorMessage, reportInternalError } from '@kubelab/component-base';
 import { fitMessage } from '../core/fit-message.ts';
 import type { PodInfo } from '../core/pod-info.ts';
 import { type NoPreemption, planPreemption } from '../core/preemption.ts';
@@ -33,6 +33,7 @@ export function markUnschedulable(attempt: Attempt, diagnosis: Diagnosis): Attem
   const rejectedBy = new Set([...diagnosis.verdicts.values()].map(({ plugin }) => plugin));
   if (diagnosis.preFilter !== undefined) rejectedBy.add(diagnosis.preFilter.plugin);
   state.queue.reject(queued, rejectedBy, state.deps.clock.monotonic());
+  if (waitsForDeviceSearch(attempt)) return 'unschedulable';
 
   const claims = state.objects.devices?.deallocateFor(info.pod);
   const preemption = profile.canPreempt && diagnosis.nodeCount > 0 ? preempt(attempt, diagnosis) : undefined;
@@ -48,6 +49,27 @@ export function markUnschedulable(attempt: Attempt, diagnosis: Diagnosis): Attem
     preemption?.nodeName ?? (preemption?.isIneligible ? undefined : endNomination(state, info));
   reportFailure(info.pod, { reason: 'Unschedulable', message, nominatedNodeName }, state.deps);
   return 'unschedulable';
+}
+
+/** Lets an unfinished search for the pod's devices continue, and tries the pod again when it ends. */
+function waitsForDeviceSearch({ state, queued: { info }, profile, signal }: Attempt): boolean {
+  const { clock, log } = state.deps;
+  const deadlineMs = clock.monotonic() + (profile.deviceSearchMs || Number.POSITIVE_INFINITY);
+  const isPending = () =>
+    state.pods.get(info.key)?.metadata.uid === info.pod.metadata.uid && !state.cache.hasPod(info.key);
+  const isLate = () => signal.aborted || !isPending() || clock.monotonic() > deadlineMs;
+  const search = state.objects.devices?.continueSearch(info.pod, isLate);
+  if (search === undefined) return false;
+
+  state.decisions.record({ info, timeMs: clock.now(), obstacle: 'The search for its devices continues.' });
+  search.then(
+    () => {
+      state.queue.wake(info.key, clock.monotonic());
+      state.wakeUp();
+    },
+    (error: unknown) => reportInternalError(log, 'scheduling', error, { key: info.key }),
+  );
+  return true;
 }
 
 /**

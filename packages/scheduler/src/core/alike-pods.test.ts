@@ -39,7 +39,12 @@ test('a scheduler profile gives the same filter results and scores with and with
     const [cache, nominator, plain] = [new SchedulerCache(), new Nominator(), buildProfile()];
     const quick = rememberingResults(plain);
     let hasDriver = false;
-    const devices = { planFor: () => undefined, provides: () => hasDriver, deallocateFor: () => '' };
+    const devices = {
+      planFor: () => undefined,
+      provides: () => hasDriver,
+      continueSearch: () => undefined,
+      deallocateFor: () => '',
+    };
     const { objects } = clusterOf([], { devices });
     const setNode = (name: string) =>
       cache.setNode(

@@ -189,6 +189,11 @@ export interface DevicePlans {
   /** Reports whether DRA drivers provide the extended resource on nodes that have no device plugin for it. */
   provides(resource: string): boolean;
   /**
+   * Called if no node fits the pod. If the search for devices was unfinished on some node, continues it in the
+   * background until `isLate` returns true, and resolves when the pod should be tried again.
+   */
+  continueSearch(pod: AnyPod, isLate: () => boolean): Promise<void> | undefined;
+  /**
    * Called if no node fits the pod. Deallocates the devices that tie the pod to unsuitable nodes. Returns the
    * message for the pod's event, worded as in upstream, or undefined if there were none.
    */
@@ -241,10 +246,7 @@ export interface Profile {
   /** Whether the scheduler also handles pods whose node has no room for their resize (attempt/resize.ts). */
   readonly preemptsForResize?: boolean;
   readonly preemption?: PreemptionSearch | undefined;
-  /**
-   * The time limit for choosing a pod's devices on one node (`filterTimeout`). If 0 or unset, only the number
-   * of steps is limited.
-   */
+  /** The time limit for choosing a pod's devices (`filterTimeout`). If 0 or unset, there is none. */
   readonly deviceSearchMs?: number | undefined;
   /**
    * The search for feasible nodes stops once it has found this percentage of the cluster's nodes. If 0 or

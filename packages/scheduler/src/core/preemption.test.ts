@@ -148,11 +148,13 @@ test('preemption avoids violating a PodDisruptionBudget if there are other victi
   assert.equal(plan(vip, nodes, under(0)), 'b: free');
   assert.equal(plan(vip, [nodes[0]], under(0)), 'a: guarded', 'a budget does not stop an important pod');
   assert.equal(plan(vip, [[n('c', '2'), web('guarded', 1), p('other', 5)]], under(0)), 'c: other');
+  const ofAll = { ...budget(0), spec: { selector: {} } };
+  const elsewhere = pod('free', { cpu: '1', namespace: 'other', spec: { priority: 5 } });
   assert.equal(
-    plan(vip, [[n('c', '3'), web('x', 1), web('y', 2), web('z', 3)]], {
-      disruptionBudgets: () => [{ ...budget(1), spec: { selector: {} } }],
+    plan(vip, [nodes[0], [n('b', '1'), elsewhere]], {
+      disruptionBudgets: (namespace) => (namespace === 'default' ? [ofAll] : []),
     }),
-    'c: x',
-    'an empty selector is ignored',
+    'b: free',
+    'an empty selector covers the whole namespace',
   );
 });

@@ -4,7 +4,6 @@ import type {
   ClusterObjects,
   FilterPlugin,
   PreBindPlugin,
-  Profile,
   ScorePlugin,
 } from '../core/framework.ts';
 
@@ -25,7 +24,6 @@ export interface OptionalPart {
     happened: (event: ClusterEvent) => void,
     options: {
       readonly wholeCapacities?: boolean;
-      readonly profiles: readonly Profile[];
     },
   ): { readonly objects: Partial<ClusterObjects>; readonly preBind?: PreBindPlugin };
 }

@@ -180,4 +180,7 @@ test('ImageLocality prefers nodes that already have large images', () => {
   const untagged = run(imageLocality, pod('p', { image: 'tool' }), nodes) ?? [];
   assert.ok((untagged[1] ?? 0) > 0, 'a missing tag means latest');
   assert.equal(run(imageLocality, pod('p', { image: 'nowhere:1' }), nodes), undefined);
+  const volumes = [{ name: 'v', image: { reference: 'tool' } }];
+  const [without = 0, withVolume = 0] = run(imageLocality, pod('p', { spec: { volumes } }), nodes) ?? [];
+  assert.ok(withVolume > without, 'the image of a volume counts too');
 });

@@ -323,22 +323,40 @@ test('an unused claim whose devices are on a deleted node is reallocated', async
   assert.deepEqual(devices('moved'), [`${node}0`]);
 });
 
+/** The second request needs the first device, so all combinations that include it are tried in vain first. */
+function seedLongSearch(client: FakeKubeClient): void {
+  const devices = Array.from({ length: 20 }, (_, index) =>
+    gpu(`c${index}`, index === 0 ? 'rare' : 'small', '8Gi'),
+  );
+  const selectors = [{ cel: { expression: `device.attributes["${DRIVER}"].model == "rare"` } }];
+  const requests = [
+    { name: 'any', exactly: { deviceClassName: 'gpu', count: 6 } },
+    { name: 'rare', exactly: { deviceClassName: 'gpu', selectors } },
+  ];
+  client.seed(Node, newNode('c'));
+  client.seed(ResourceSlice, slice('c', devices));
+  client.seed(ResourceClaim, claim('many', { requests }));
+  client.seed(Pod, using('p', 'many'));
+}
+
+test('a long search for devices continues while other pods are scheduled', async (t) => {
+  const { client, placed, devices, stop } = await start();
+  t.after(stop);
+  seedLongSearch(client);
+  client.seed(Pod, newPod('other'));
+  await placed('other');
+  assert.equal(devices('many'), undefined);
+  assert.equal(await placed('p'), 'c');
+  assert.deepEqual(devices('many'), ['c1', 'c2', 'c3', 'c4', 'c5', 'c6', 'c0']);
+});
+
 test('a search that exceeds filterTimeout fails the scheduling attempt', async (t) => {
   const pluginConfig = [{ name: 'DynamicResources', args: { filterTimeout: '5ms' } }];
   const { client, clock, settle, stop } = await start({ profiles: [buildProfile({ pluginConfig })] });
   t.after(stop);
   let nowMs = clock.monotonic();
   t.mock.method(clock, 'monotonic', () => nowMs++);
-  client.seed(Node, newNode('c'));
-  client.seed(
-    ResourceSlice,
-    slice(
-      'c',
-      Array.from({ length: 20 }, (_, index) => gpu(`c${index}`, 'small', '8Gi')),
-    ),
-  );
-  client.seed(ResourceClaim, claim('many', one(undefined, 21)));
-  client.seed(Pod, using('p', 'many'));
+  seedLongSearch(client);
   const condition = await eventually('the attempt has failed', async () => {
     await settle('p');
     return client

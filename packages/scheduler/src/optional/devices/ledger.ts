@@ -20,7 +20,7 @@ import {
 import type { ControllerDeps } from '@kubelab/client';
 import { assert, oncePer } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
-import type { DevicePlans, PreBindPlugin, Profile } from '../../core/framework.ts';
+import type { DevicePlans, PreBindPlugin } from '../../core/framework.ts';
 import type { AnyNode } from '../../core/node-info.ts';
 import type { AnyPod } from '../../core/pod-info.ts';
 import { anyChange } from '../../shell/events.ts';
@@ -50,7 +50,6 @@ const READINESS_POLL_MS = 5_000;
 
 export interface LedgerDeps extends Omit<ControllerDeps, 'log'> {
   readonly wholeCapacities: boolean;
-  readonly profiles: readonly Profile[];
 }
 
 type Selectors = Pick<DeviceWorld, 'matches'>;
@@ -77,6 +76,8 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
   #plan:
     | { readonly pod: AnyPod; readonly plan: PodPlan | string | undefined; readonly madeMs: number }
     | undefined;
+  /** The plans whose searches have continued in the background, by the pod's UID. */
+  readonly #longPlans = new Map<string, PodPlan>();
 
   /**
    * `onReady` is called when the CEL library has loaded, which makes allocation possible, and whenever a
@@ -90,24 +91,23 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     this.#slices = informers.of(ResourceSlice);
     this.#taintRules = informers.of(DeviceTaintRule);
     this.#classes = informers.of(DeviceClass);
-    const classChanged = () => void (this.#plan = undefined);
-    this.#classes.addHandler(anyChange(classChanged));
+    this.#classes.addHandler(anyChange(() => this.#dropPlans()));
     let isLoading = false;
     const slicesChanged = () => {
       this.#pools = undefined;
-      this.#plan = undefined;
+      this.#dropPlans();
       if (isLoading) return;
       isLoading = true;
       void import('@kubelab/cel/devices').then(({ DeviceSelectors }) => {
         this.#selectors = new DeviceSelectors();
-        this.#plan = undefined;
+        this.#dropPlans();
         onReady();
       });
     };
     this.#slices.addHandler(anyChange(slicesChanged));
     const rulesChanged = () => {
       this.#pools = undefined;
-      this.#plan = undefined;
+      this.#dropPlans();
       onReady();
     };
     this.#taintRules.addHandler({
@@ -120,7 +120,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
   planFor(pod: AnyPod): PodPlan | string | undefined {
     const nowMs = this.#deps.clock.monotonic();
     if (this.#plan?.pod !== pod || nowMs - this.#plan.madeMs > PLAN_LIFE_MS)
-      this.#plan = { pod, plan: this.#makePlan(pod), madeMs: nowMs };
+      this.#plan = { pod, plan: this.#longPlans.get(pod.metadata.uid) ?? this.#makePlan(pod), madeMs: nowMs };
     return this.#plan.plan;
   }
 
@@ -158,9 +158,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
       return 'cannot schedule extended resource claim';
     }
     const nowMs = this.#deps.clock.now();
-    const profile = this.#deps.profiles.find(({ schedulerName }) => schedulerName === pod.spec.schedulerName);
-    const worldOf = (node: AnyNode) =>
-      this.#worldOf(node, profile?.deviceSearchMs || Number.POSITIVE_INFINITY);
+    const worldOf = (node: AnyNode) => this.#worldOf(node);
     return new PodPlan({ pod, claims, resources: new Map(resources), nowMs, worldOf });
   }
 
@@ -206,9 +204,7 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
     return undefined;
   }
 
-  #worldOf(node: AnyNode, searchMs: number): DeviceWorld {
-    const { clock } = this.#deps;
-    const deadlineMs = clock.monotonic() + searchMs;
+  #worldOf(node: AnyNode): DeviceWorld {
     const selectors = this.#selectors;
     return {
       node,
@@ -219,7 +215,6 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
       deviceClass: (name) => this.#classes.get(name),
       matches: (expression, driver, device) => selectors?.matches(expression, driver, device) ?? false,
       newShareId: () => this.#deps.random.uuid(),
-      isLate: () => clock.monotonic() > deadlineMs,
     };
   }
 
@@ -241,7 +236,21 @@ export class DeviceLedger implements DevicePlans, PreBindPlugin {
 
   #forget(): void {
     this.#inUse = undefined;
+    this.#dropPlans();
+  }
+
+  #dropPlans(): void {
     this.#plan = undefined;
+    this.#longPlans.clear();
+  }
+
+  continueSearch(pod: AnyPod, isLate: () => boolean): Promise<void> | undefined {
+    const plan = this.#plan?.pod === pod ? this.#plan.plan : undefined;
+    if (!(plan instanceof PodPlan) || !plan.hasPausedSearches) return undefined;
+    const { uid } = pod.metadata;
+    this.#longPlans.set(uid, plan);
+    // A search on outdated devices ends at once. Nothing reads its result.
+    return plan.finishSearches(() => this.#longPlans.get(uid) !== plan || isLate());
   }
 
   hasWork(pod: AnyPod): boolean {

@@ -16,9 +16,9 @@ import { dynamicResourcesScore } from './score.ts';
 export const devices: OptionalPart = {
   filter: { plugin: dynamicResources, before: 'NodeDeclaredFeatures' },
   score: { plugin: dynamicResourcesScore, weight: 2 },
-  start(deps, happened, { wholeCapacities = false, profiles }) {
+  start(deps, happened, { wholeCapacities = false }) {
     const changed = () => happened('Device');
-    const ledger = new DeviceLedger({ ...deps, wholeCapacities, profiles }, changed);
+    const ledger = new DeviceLedger({ ...deps, wholeCapacities }, changed);
     deps.informers.of(ResourceClaim).addHandler(anyChange(changed));
     deps.informers.of(ResourceSlice).addHandler(anyChange(changed));
     deps.informers.of(DeviceClass).addHandler(anyChange(() => happened('DeviceClass')));

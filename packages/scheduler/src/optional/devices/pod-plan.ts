@@ -1,9 +1,10 @@
+import { setImmediate } from 'node:timers/promises';
 import { type AllocationResult, nodeSelectorMatcher, podRequests } from '@kubelab/api';
-import { oncePer } from '@kubelab/component-base';
+import { must } from '@kubelab/component-base';
 import { type DevicePlan, type Rejection, unresolvable } from '../../core/framework.ts';
 import type { AnyNode } from '../../core/node-info.ts';
 import type { AnyPod } from '../../core/pod-info.ts';
-import { AllocationError, chooseDevices, supportsSkipping } from './core/allocate.ts';
+import { AllocationError, chooseDevices, type Pausing, supportsSkipping } from './core/allocate.ts';
 import { readinessOf } from './core/binding-conditions.ts';
 import { type ExtendedRequests, extendedRequests } from './core/extended-resources.ts';
 import { allocationOf } from './core/result.ts';
@@ -32,6 +33,9 @@ export interface PlanInput {
   readonly worldOf: (node: AnyNode) => DeviceWorld;
 }
 
+/** How often the search on one node may pause before the scheduling cycle goes on without its result. */
+const PAUSES_PER_CYCLE = 20;
+
 /** Evaluates nodes for one pod. Valid until a claim or device changes. */
 export class PodPlan implements DevicePlan {
   /** Already allocated claims that made at least one node unsuitable. */
@@ -39,6 +43,10 @@ export class PodPlan implements DevicePlan {
   readonly #input: PlanInput;
   readonly #open: readonly AnyClaim[];
   readonly #nodesWithErrors = new WeakSet<AnyNode>();
+  readonly #results = new Map<AnyNode, NodePlan | string>();
+  /** The searches that took too long for a scheduling cycle. */
+  readonly #paused = new Map<AnyNode, Pausing<NodePlan | string>>();
+  #finishing: Promise<void> | undefined;
 
   constructor(input: PlanInput) {
     this.#input = input;
@@ -53,7 +61,47 @@ export class PodPlan implements DevicePlan {
   }
 
   /** Returns the plan for the node, or the reason why the node is unsuitable. */
-  readonly on = oncePer((node: AnyNode) => this.#make(node));
+  on(node: AnyNode): NodePlan | string {
+    if (!this.#results.has(node) && !this.#paused.has(node)) {
+      this.#paused.set(node, this.#make(node));
+      for (let count = 0; count < PAUSES_PER_CYCLE && this.#paused.has(node); count++) this.#resume(node);
+    }
+    return this.#results.get(node) ?? 'still searching for devices';
+  }
+
+  get hasPausedSearches(): boolean {
+    return this.#paused.size > 0;
+  }
+
+  /**
+   * Continues the paused searches in turn, without blocking the process, until one of them finds devices.
+   * Those that are unfinished when `isLate` returns true end with an error.
+   */
+  finishSearches(isLate: () => boolean): Promise<void> {
+    const finish = async () => {
+      // A search that pauses again moves to the end of the map, so this loop visits it again.
+      for (const node of this.#paused.keys()) {
+        await setImmediate();
+        if (isLate()) {
+          this.#paused.delete(node);
+          this.#nodesWithErrors.add(node);
+          this.#results.set(node, `node ${node.metadata.name}: timed out trying to allocate devices`);
+        } else if (typeof this.#resume(node) === 'object') return;
+      }
+    };
+    return (this.#finishing ??= finish().finally(() => (this.#finishing = undefined)));
+  }
+
+  /** Runs the node's search until its next pause. Returns its result if it has ended. */
+  #resume(node: AnyNode): NodePlan | string | undefined {
+    const search = must(this.#paused.get(node));
+    // A search that throws must not stay in the list.
+    this.#paused.delete(node);
+    const step = search.next();
+    if (step.done) this.#results.set(node, step.value);
+    else this.#paused.set(node, search);
+    return this.#results.get(node);
+  }
 
   /**
    * Returns a score for the node. The earlier the alternatives that it satisfies in the claims'
@@ -74,7 +122,7 @@ export class PodPlan implements DevicePlan {
     return score;
   }
 
-  #make(node: AnyNode): NodePlan | string {
+  *#make(node: AnyNode): Pausing<NodePlan | string> {
     const { claims, nowMs, worldOf } = this.#input;
     const unusable = claims.filter((claim) => {
       const selector = claim.status?.allocation?.nodeSelector;
@@ -90,7 +138,7 @@ export class PodPlan implements DevicePlan {
     if (open.length === 0) return { allocations: new Map() };
     const world = worldOf(node);
     try {
-      const choices = chooseDevices(open, world);
+      const choices = yield* chooseDevices(open, world);
       if (typeof choices === 'string') return choices;
       const allocations = open.map(
         (claim, index) => [claim, allocationOf(claim, choices[index] ?? [], world)] as const,

@@ -87,7 +87,10 @@ function allocate({
     newShareId: () => 'share',
   };
   try {
-    const choices = chooseDevices(all, world);
+    const search = chooseDevices(all, world);
+    let step = search.next();
+    while (!step.done) step = search.next();
+    const choices = step.value;
     if (typeof choices === 'string') return choices;
     return all.map((claim, index) => allocationOf(claim, choices[index] ?? [], world));
   } catch (error) {

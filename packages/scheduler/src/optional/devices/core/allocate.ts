@@ -4,6 +4,7 @@
  *
  * This is a backtracking search. It goes through the claims and their requests in order, and picks the first
  * devices that fit. If the remaining requests cannot be satisfied, it backtracks and tries the next devices.
+ * That can take very long, so the search is a generator, which pauses regularly.
  */
 import {
   type DeepReadonly,
@@ -22,18 +23,13 @@ import type { AnyClaim, AnyDeviceClass, Candidate, Capacity, DeviceWorld } from 
 
 /** Upstream's limit for the number of devices in one claim. */
 const DEVICES_PER_CLAIM_MAX = 32;
-/**
- * The search stops after this many steps, so that a hard combination of claims cannot block the scheduler.
- */
-const STEPS_MAX = 50_000;
-const STEPS_PER_TIME_CHECK = 100;
+const STEPS_PER_PAUSE = 1_000;
 const TAINT_EFFECTS = ['NoSchedule', 'NoExecute'];
 const MISSING_KEY_HINT =
   '. consider using CEL optional chaining (.? followed by orValue()) or guarding the check with has() for optional fields';
 
 /**
- * Fails the scheduling attempt on all nodes. Thrown if the claim or its DeviceClass is invalid, or if the
- * search times out.
+ * Fails the scheduling attempt on all nodes. Thrown if the claim or its DeviceClass is invalid.
  */
 export class AllocationError extends Error {
   override readonly name = 'AllocationError';
@@ -88,15 +84,19 @@ interface OpenClaim {
  */
 type Outcome = 'found' | 'none' | 'too-many';
 
+/** A computation that yields to let its caller do other work. */
+export type Pausing<T> = Generator<void, T, void>;
+type Step = Pausing<Outcome>;
+
 /**
  * Returns the chosen devices for each claim, in claim order, or the reason why the node cannot provide them.
  */
-export function chooseDevices(
+export function* chooseDevices(
   claims: readonly AnyClaim[],
   world: DeviceWorld,
-): readonly (readonly Choice[])[] | string {
+): Pausing<readonly (readonly Choice[])[] | string> {
   try {
-    return new Search(claims, world).run();
+    return yield* new Search(claims, world).run();
   } catch (error) {
     if (error instanceof UnreadyPool) return error.message;
     throw error;
@@ -129,9 +129,8 @@ class Search {
     this.#claims = claims.map((claim) => this.#open(claim));
   }
 
-  run(): readonly (readonly Choice[])[] | string {
-    if (this.#nextRequest(0, 0) === 'found') return this.#claims.map(({ chosen }) => chosen);
-    if (this.#steps > STEPS_MAX) return 'too many combinations of devices';
+  *run(): Pausing<readonly (readonly Choice[])[] | string> {
+    if ((yield* this.#nextRequest(0, 0)) === 'found') return this.#claims.map(({ chosen }) => chosen);
     return this.#world.pools.some(({ state }) => state === 'invalid')
       ? 'invalid resource pools were encountered'
       : 'cannot allocate all claims';
@@ -181,12 +180,13 @@ class Search {
     return { ...option, count: all.length, all };
   }
 
-  #nextRequest(claimIndex: number, requestIndex: number): Outcome {
+  *#nextRequest(claimIndex: number, requestIndex: number): Step {
+    if (++this.#steps % STEPS_PER_PAUSE === 0) yield;
     const open = this.#claims[claimIndex];
     if (open === undefined) return 'found';
     const options = open.requests[requestIndex];
     if (options === undefined) {
-      const outcome = this.#nextRequest(claimIndex + 1, 0);
+      const outcome = yield* this.#nextRequest(claimIndex + 1, 0);
       // Turn the next claim's `too-many` outcome into `none`. Choosing other devices for the current claim
       // cannot change how many devices the next claim needs.
       return outcome === 'too-many' ? 'none' : outcome;
@@ -194,8 +194,9 @@ class Search {
     let result: Outcome = 'too-many';
     for (const option of options) {
       const goOn = () => this.#nextRequest(claimIndex, requestIndex + 1);
-      const outcome =
-        option.all === undefined ? this.#some(open, option, goOn) : this.#all(open, option, goOn);
+      const outcome = yield* option.all === undefined
+        ? this.#some(open, option, goOn)
+        : this.#all(open, option, goOn);
       if (outcome === 'found') return outcome;
       if (outcome === 'none') result = outcome;
     }
@@ -206,20 +207,17 @@ class Search {
    * Tries each combination of devices once. The same devices in a different order count as the same
    * combination.
    */
-  #some(open: OpenClaim, option: Option, goOn: () => Outcome, taken = 0, firstIndex = 0): Outcome {
-    if (taken === option.count) return goOn();
+  *#some(open: OpenClaim, option: Option, goOn: () => Step, taken = 0, firstIndex = 0): Step {
+    if (taken === option.count) return yield* goOn();
     if (open.chosen.length + option.count - taken > DEVICES_PER_CLAIM_MAX) return 'too-many';
-    for (let index = firstIndex; index < this.#candidates.length; index++) {
-      if (++this.#steps > STEPS_MAX) return 'none';
-      if (this.#steps % STEPS_PER_TIME_CHECK === 0 && this.#world.isLate?.() === true)
-        throw new AllocationError(
-          `node ${this.#world.node.metadata.name}: timed out trying to allocate devices`,
-        );
+    const lastIndex = this.#candidates.length - (option.count - taken);
+    for (let index = firstIndex; index <= lastIndex; index++) {
+      if (++this.#steps % STEPS_PER_PAUSE === 0) yield;
       const candidate = must(this.#candidates[index]);
       if (!this.#isFree(open, option, candidate) || !this.#isSelected(open.claim, option, candidate))
         continue;
       if (!this.#take(open, option, candidate)) continue;
-      const outcome = this.#some(open, option, goOn, taken + 1, index + 1);
+      const outcome = yield* this.#some(open, option, goOn, taken + 1, index + 1);
       if (outcome === 'found') return outcome;
       this.#giveBack(open);
       if (outcome === 'too-many') return outcome;
@@ -227,13 +225,13 @@ class Search {
     return 'none';
   }
 
-  #all(open: OpenClaim, option: Option, goOn: () => Outcome): Outcome {
+  *#all(open: OpenClaim, option: Option, goOn: () => Step): Step {
     const { all = [] } = option;
     if (all.length === 0) return 'none';
     if (open.chosen.length + all.length > DEVICES_PER_CLAIM_MAX) return 'too-many';
     const before = open.chosen.length;
     const hasAll = all.every((one) => this.#isFree(open, option, one) && this.#take(open, option, one));
-    const outcome = hasAll ? goOn() : 'none';
+    const outcome = hasAll ? yield* goOn() : 'none';
     if (outcome !== 'found') while (open.chosen.length > before) this.#giveBack(open);
     return outcome;
   }

@@ -58,6 +58,4 @@ export interface DeviceWorld {
   /** Reports whether the CEL expression matches the device. Throws if the expression cannot be evaluated. */
   matches(expression: string, driver: string, device: AnyDevice): boolean;
   readonly newShareId: () => string;
-  /** Reports whether the search has run out of time. */
-  isLate?(): boolean;
 }
