@@ -21,7 +21,8 @@ exec 9<scripts/test.sh
 
 # The comparison with Kubernetes needs only the upstream Kubernetes and etcd binaries.
 if [ "$lane" = beside ]; then
-  ./scripts/install-upstream.sh || echo "Could not install Kubernetes and etcd: the comparison is skipped"
+  [ -n "${KUBELAB_TEST_UPSTREAM:-}" ] || ./scripts/install-upstream.sh ||
+    echo "Could not install Kubernetes and etcd: the comparison is skipped"
   exec node scripts/run-tests.ts "$@" 9<&-
 fi
 
@@ -77,7 +78,8 @@ if [ "$lane" = long ]; then
   [ -x .cache/newer-docker/usr/sbin/dockerd ] ||
     DEBIAN_SUITE=forky ./scripts/unpack-debian-13.sh .cache/newer-docker docker.io docker-cli containerd ||
     echo "Could not install a current Docker: the tests that need it are skipped"
-  ./scripts/install-upstream.sh || echo "Could not install Kubernetes and etcd: the tests of --upstream are skipped"
+  [ -n "${KUBELAB_TEST_UPSTREAM:-}" ] || ./scripts/install-upstream.sh ||
+    echo "Could not install Kubernetes and etcd: the tests of --upstream and the comparison of writes are skipped"
 fi
 
 exec node scripts/run-tests.ts "$@" 9<&-

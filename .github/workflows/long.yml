@@ -30,7 +30,7 @@ jobs:
         with:
           node-version: 26
           cache: npm
-      # The tests use micromamba to install Helm, containerd and upstream Kubernetes.
+      # The tests use micromamba to install Helm, containerd and CoreDNS.
       - uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none

@@ -1,7 +1,7 @@
 import { type Difference, lineOf } from './facts.ts';
 
 /**
- * Differences between a lab and Kubernetes 1.34. Each pattern is matched against
+ * Differences between a lab and Kubernetes. Each pattern is matched against
  * `scenario: step: path | kubelab VALUE | upstream VALUE`.
  */
 export interface Known {
@@ -92,45 +92,7 @@ const ON_PURPOSE: readonly Known[] = [
   },
 ];
 
-/**
- * Differences that exist because kubelab follows Kubernetes 1.36, while the upstream cluster in the
- * comparison runs 1.34.
- */
-const BY_VERSION: readonly Known[] = [
-  {
-    line: /pods\/.*metadata\.labels\.topology\.kubernetes\.io\/zone \| kubelab \w+ \| upstream \(absent\)/,
-    reason: 'The feature gate PodTopologyLabelsAdmission is off in 1.34, and on in 1.36.',
-  },
-  {
-    line: /kubectl get \S*serviceaccounts.*: (NAME (SECRETS )?AGE|serviceaccount\/.*) \| kubelab/,
-    reason: 'The table of service accounts has the column SECRETS in 1.34, and not in 1.36.',
-  },
-  {
-    line: /status\.terminatingReplicas \| kubelab \d+ \| upstream \(absent\)/,
-    reason: 'The feature gate DeploymentReplicaSetTerminatingReplicas is off in 1.34, and on in 1.36.',
-  },
-  {
-    line: /^job-policies: .*jobs\/elastic.*status\.startTime \| kubelab \(absent\)/,
-    reason:
-      'A Job that is suspended loses its start time in 1.36 (MutableSchedulingDirectivesForSuspendedJobs), and keeps it in 1.34.',
-  },
-  {
-    line: /status\.nominatedNodeName \| kubelab \(absent\) \| upstream node-1/,
-    reason:
-      'A binding takes the nomination away in 1.36 (ClearingNominatedNodeNameAfterBinding), and leaves it in 1.34.',
-  },
-  {
-    line: /^watch ((servicecidrs|resourceclaims)\S+: status|custom resources with subresources: (status|scale-deleted))\b/,
-    reason:
-      'In 1.34, a status write to the metadata of these kinds changes the managed fields, which causes an event. In 1.36 it changes nothing.',
-  },
-  {
-    line: /pods\/\S+#\d+\.status\.allocatedResources\.\w+ \| kubelab \S+ \| upstream \(absent\)$/,
-    reason: "A pod's own allocatedResources is a field of 1.36 (InPlacePodLevelResourcesVerticalScaling).",
-  },
-];
-
 export function knownDifference(difference: Difference): Known | undefined {
   const line = lineOf(difference);
-  return [...ON_PURPOSE, ...BY_VERSION].find((known) => known.line.test(line));
+  return ON_PURPOSE.find((known) => known.line.test(line));
 }

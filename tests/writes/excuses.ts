@@ -1,39 +1,9 @@
-/** The differences from Kubernetes 1.34 that do not count. */
+/** The differences from Kubernetes that do not count. */
 import { isObject } from '@kubelab/api/server';
 import type { Request } from '../../packages/apiserver/src/testing/writes/sequence.ts';
 
-/**
- * What changed between 1.34 and 1.36. Each pattern is matched against a difference, which starts with the
- * kind.
- */
-const CHANGED_SINCE: readonly (readonly [reason: string, pattern: RegExp])[] = [
-  [
-    '1.36 resets the status of a ServiceCIDR, and its spec in a status write',
-    /^ServiceCIDR (\.status|\.managedFields|verdict.*409)/,
-  ],
-  [
-    '1.36 does not let a status write own the metadata of a ResourceClaim or a custom resource',
-    /^(ResourceClaim|Widget|Blob) (\.managedFields.*f:metadata|verdict: 200 ≠ 409.*\.metadata)/s,
-  ],
-  [
-    '1.36 rejects a ResourceSlice with both devices and counters',
-    /^ResourceSlice verdict: 422.*only one of `sharedCounters`/,
-  ],
-  [
-    "1.36 lets all of a suspended Job's template metadata change",
-    /^Job verdict: 200 ≠ 422.*spec\.template: .*field is immutable/s,
-  ],
-  [
-    '1.36 lets a device use the counters of another ResourceSlice',
-    /^ResourceSlice verdict: 200 ≠ 422.*must reference a counterSet/s,
-  ],
-  ['1.36 omits an empty list of devices', /^ResourceSlice \.managedFields.*f:devices/],
-];
-
 /** Returns the reason why a difference after this request does not count, or undefined. */
 export function excuseFor(difference: string, { body }: Request): string | undefined {
-  const changed = CHANGED_SINCE.find(([, pattern]) => pattern.test(difference));
-  if (changed !== undefined) return changed[0];
   const empty = emptyCollections(body, []);
   const isAboutEmpty = empty.some((names) =>
     names.some((name) => new RegExp(`\\b${name}\\b`).test(difference)),

@@ -17,10 +17,6 @@ import { UPSTREAM_DIR } from '../support/upstream.ts';
 const PLUGINS = `CertificateApproval CertificateSigning CertificateSubjectRestriction ClusterTrustBundleAttest DefaultIngressClass
   DefaultStorageClass LimitRanger MutatingAdmissionPolicy MutatingAdmissionWebhook PodSecurity PodTopologyLabels Priority ResourceQuota
   RuntimeClass ServiceAccount ValidatingAdmissionPolicy ValidatingAdmissionWebhook`;
-/** The gates that affect writes, and that are off in Kubernetes 1.34 but on in 1.36. */
-const GATES = `ContainerRestartRules DRAConsumableCapacity DRADeviceBindingConditions DRADeviceTaints DRAExtendedResource
-  DRAPartitionableDevices DeploymentReplicaSetTerminatingReplicas EnvFiles HPAConfigurableTolerance HostnameOverride ImageVolume
-  MutableCSINodeAllocatableCount RelaxedServiceNameValidation ResourceHealthStatus StrictIPCIDRValidation`;
 const SHARED_FLAGS = [
   '--allow-privileged=true',
   '--service-cluster-ip-range=10.96.0.0/16',
@@ -53,9 +49,6 @@ export async function startServers(): Promise<Servers> {
     ...SHARED_FLAGS,
     '--endpoint-reconciler-type=none',
     '--service-account-issuer=https://kubernetes.default.svc',
-    `--feature-gates=${GATES.split(/\s+/)
-      .map((gate) => `${gate}=true`)
-      .join()}`,
   ]);
   const identity = { ca: lab.ca, ...lab.admin };
   const connections = [

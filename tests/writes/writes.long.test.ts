@@ -14,7 +14,7 @@ import { test } from 'node:test';
 import { must } from '@kubelab/component-base';
 import { malformedWrites } from '../../packages/apiserver/src/testing/writes/malformed-writes.ts';
 import { prepare, type Result, Sequence } from '../../packages/apiserver/src/testing/writes/sequence.ts';
-import { withoutUpstream } from '../support/upstream.ts';
+import { withoutPrograms } from '../support/upstream.ts';
 import { differencesOf } from './compare.ts';
 import { excuseFor } from './excuses.ts';
 import { startServers } from './servers.ts';
@@ -26,8 +26,9 @@ const {
   KUBELAB_WRITES_LOG,
 } = process.env;
 const AT_ONCE = 8;
+const skip = withoutPrograms(['etcd', 'kube-apiserver']);
 
-test('both servers reject every wrongly formatted value', { skip: withoutUpstream }, async (t) => {
+test('both servers reject every wrongly formatted value', { skip }, async (t) => {
   const servers = await startServers();
   t.after(() => servers.stop());
   const [description] = await Promise.all([prepare(servers.upstream), prepare(servers.kubelab)]);
@@ -38,7 +39,7 @@ test('both servers reject every wrongly formatted value', { skip: withoutUpstrea
 });
 
 test('at most 1 % of generated write sequences end differently in Kubernetes', {
-  skip: withoutUpstream,
+  skip,
 }, async (t) => {
   const servers = await startServers();
   t.after(() => servers.stop());

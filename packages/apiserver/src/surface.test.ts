@@ -106,7 +106,7 @@ test("the test's SAMPLES table has an object for every stored kind", () => {
     .filter(({ verbs }) => verbs.includes('create') && verbs.includes('get'))
     .map(qualifiedResource);
   assert.deepEqual(
-    kinds.filter((kind) => !(kind in SAMPLES) && kind !== 'certificatesigningrequests.certificates.k8s.io'),
+    kinds.filter((kind) => !(kind in SAMPLES) && !kind.endsWith('.certificates.k8s.io')),
     [],
   );
 });

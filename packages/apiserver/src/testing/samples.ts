@@ -1,4 +1,6 @@
-/** One valid object of every stored kind, keyed by `plural.group` (only the plural for the core group). */
+/**
+ * One valid object of every stored kind that needs no key or certificate, keyed by `plural.group` (only the plural for the core group).
+ */
 const podSpec = { containers: [{ name: 'c', image: 'i' }] };
 const labels = { app: 'web' };
 const selector = { matchLabels: labels };
@@ -142,6 +144,12 @@ export const SAMPLES: Readonly<Record<string, object>> = {
   },
   'roles.rbac.authorization.k8s.io': { rules: [] },
   'deviceclasses.resource.k8s.io': { spec: {} },
+  'devicetaintrules.resource.k8s.io': {
+    spec: {
+      deviceSelector: { driver: 'gpu.example.com' },
+      taint: { key: 'example.com/worn', effect: 'NoSchedule' },
+    },
+  },
   'resourceclaims.resource.k8s.io': { spec: claim },
   'resourceclaimtemplates.resource.k8s.io': { spec: { spec: claim } },
   'resourceslices.resource.k8s.io': {
@@ -161,4 +169,7 @@ export const SAMPLES: Readonly<Record<string, object>> = {
     spec: { attacher: 'd.example.com', nodeName: 'n', source: { persistentVolumeName: 'pv' } },
   },
   'volumeattributesclasses.storage.k8s.io': { driverName: 'd.example.com', parameters: { a: 'b' } },
+  'storageversionmigrations.storagemigration.k8s.io': {
+    spec: { resource: { group: 'apps', resource: 'deployments' } },
+  },
 };

@@ -1,6 +1,7 @@
 /** The kinds that generated writes are sent to, each with a valid object to start from. */
 import { resources } from '@kubelab/api/server';
 import { must } from '@kubelab/component-base';
+import { createAuthority } from '@kubelab/pki';
 import { createCertificateRequest } from '@kubelab/pki/new-request';
 import { SAMPLES } from '../samples.ts';
 import type { Json, Schema } from './edits.ts';
@@ -96,7 +97,7 @@ export async function subjectsOf(definitions: Readonly<Record<string, Schema>>):
     ...SAMPLES,
     'clusterroles.rbac.authorization.k8s.io': ROLE,
     'roles.rbac.authorization.k8s.io': ROLE,
-    'certificatesigningrequests.certificates.k8s.io': await signingRequest(),
+    ...(await certificateSamples()),
   };
   const builtIn = resources
     .filter(({ verbs }) => verbs.includes('update'))
@@ -143,13 +144,24 @@ export async function subjectsOf(definitions: Readonly<Record<string, Schema>>):
   });
 }
 
-async function signingRequest(): Promise<object> {
+async function certificateSamples(): Promise<Record<string, object>> {
   const { request } = await createCertificateRequest({ commonName: 'a' });
+  const { cert } = await createAuthority('a', Date.now());
+  const signerName = 'example.com/a';
+  const owners = {
+    podName: 'p',
+    podUID: '1',
+    serviceAccountName: 's',
+    serviceAccountUID: '2',
+    nodeName: 'n',
+    nodeUID: '3',
+  };
+  const stubPKCS10Request = request.replaceAll(/-----.*-----|\s/g, '');
   return {
-    spec: {
-      request: Buffer.from(request).toString('base64'),
-      signerName: 'example.com/a',
-      usages: ['client auth'],
+    'certificatesigningrequests.certificates.k8s.io': {
+      spec: { request: Buffer.from(request).toString('base64'), signerName, usages: ['client auth'] },
     },
+    'clustertrustbundles.certificates.k8s.io': { spec: { trustBundle: cert } },
+    'podcertificaterequests.certificates.k8s.io': { spec: { signerName, ...owners, stubPKCS10Request } },
   };
 }
