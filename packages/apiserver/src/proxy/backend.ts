@@ -2,13 +2,14 @@ import { once } from 'node:events';
 import type { IncomingMessage, RequestOptions } from 'node:http';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
-import { Endpoints, errors, Pod, Service } from '@kubelab/api';
+import { errors, Service } from '@kubelab/api';
 import type { Random } from '@kubelab/component-base';
 import type { KubeletClient } from '../kubelet/client.ts';
 import { kubeletOf, podOf } from '../kubelet/locate.ts';
 import type { Lookup } from '../objects/lookup.ts';
 import { dialAddress } from '../outbound/dial-address.ts';
 import type { Call } from '../registry/call.ts';
+import { randomEndpoint } from '../services/dial-service.ts';
 import { podDialer } from './dial-pod.ts';
 
 /** The destination of a proxied request. */
@@ -75,15 +76,10 @@ async function serviceBackend(namespace: string, target: Target, deps: BackendDe
       throw errors.serviceUnavailable(`no service port ${port} found for service ${JSON.stringify(name)}`);
     portName = found.name ?? '';
   }
-  const endpoints = (lookup.get(Endpoints, `${namespace}/${name}`)?.subsets ?? []).flatMap((subset) => {
-    const at = subset.ports?.find((one) => (one.name ?? '') === portName)?.port;
-    return at === undefined ? [] : (subset.addresses ?? []).map((address) => ({ address, port: at }));
-  });
-  const picked = endpoints[deps.random.int(Math.max(1, endpoints.length))];
+  const picked = randomEndpoint({ namespace, name, portName }, deps);
   if (picked === undefined)
     throw errors.serviceUnavailable(`no endpoints available for service ${JSON.stringify(name)}`);
-  const { ip, targetRef } = picked.address;
-  const pod = targetRef?.kind === 'Pod' ? lookup.get(Pod, `${namespace}/${targetRef.name}`) : undefined;
+  const { host: ip, pod } = picked;
   return throughTls(scheme, (signal) =>
     pod === undefined ? dialAddress(ip, picked.port, signal) : podDialer(deps)(pod, picked.port, signal, ip),
   );

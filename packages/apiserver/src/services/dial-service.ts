@@ -22,6 +22,11 @@ export interface ServiceEndpoint {
   readonly pod?: DeepReadonly<Pod> | undefined;
 }
 
+interface EndpointDeps {
+  readonly lookup: Lookup;
+  readonly random: Random;
+}
+
 /**
  * How long to wait for a direct connection to the endpoint before also trying to connect through its node.
  */
@@ -33,26 +38,39 @@ const DIRECT_HEAD_START_MS = 100;
  */
 export async function serviceEndpoint(
   service: { readonly namespace: string; readonly name: string; readonly port: number },
-  { lookup, random }: { readonly lookup: Lookup; readonly random: Random },
+  deps: EndpointDeps,
 ): Promise<ServiceEndpoint> {
   const { namespace, name, port } = service;
-  const found = await lookup.fresh(Service, `${namespace}/${name}`);
+  const found = await deps.lookup.fresh(Service, `${namespace}/${name}`);
   if (found === undefined) throw new Error(`service "${name}" not found`);
   if (found.spec.type === 'ExternalName') return { host: found.spec.externalName ?? '', port };
   const wanted = (found.spec.ports ?? []).find((one) => one.port === port);
   if (wanted === undefined) throw new Error(`no service port ${port} found for service "${name}"`);
+  const endpoint = randomEndpoint({ namespace, name, portName: wanted.name ?? '' }, deps);
+  if (endpoint === undefined) throw new Error(`no endpoints available for service "${name}"`);
+  return endpoint;
+}
+
+/** Picks one of the ready endpoints in a Service's EndpointSlices. */
+export function randomEndpoint(
+  {
+    namespace,
+    name,
+    portName,
+  }: { readonly namespace: string; readonly name: string; readonly portName: string },
+  { lookup, random }: EndpointDeps,
+): ServiceEndpoint | undefined {
   const endpoints = lookup
     .list(EndpointSlice, namespace)
     .filter(({ metadata }) => metadata.labels?.[SERVICE_NAME_LABEL] === name)
     .flatMap((slice) => {
-      const at = (slice.ports ?? []).find((one) => (one.name ?? '') === (wanted.name ?? ''))?.port;
+      const at = (slice.ports ?? []).find((one) => (one.name ?? '') === portName)?.port;
       const ready = (slice.endpoints ?? []).filter(isEndpointReady);
       return at === undefined ? [] : ready.map((endpoint) => ({ endpoint, at }));
     });
   const picked = endpoints[random.int(Math.max(1, endpoints.length))];
   const host = picked?.endpoint.addresses[0];
-  if (picked === undefined || host === undefined)
-    throw new Error(`no endpoints available for service "${name}"`);
+  if (picked === undefined || host === undefined) return undefined;
   const { targetRef } = picked.endpoint;
   const pod = targetRef?.kind === 'Pod' ? lookup.get(Pod, `${namespace}/${targetRef.name}`) : undefined;
   return { host, port: picked.at, pod };
