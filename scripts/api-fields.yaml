@@ -649,11 +649,17 @@ missing-without-warning:
   EvictionRequest: status
   LifecycleV1alpha1Eviction: status
   DeviceRequestAllocationResult: consumedCounters
-  PodStatus: nodeAllocatableResourceClaimStatuses
+  CSINode: status
+  NodeRuntimeHandlerFeatures: cgroupNamespaces
+  PersistentVolumeClaimStatus: healthStatus
+  PodStatus: extraNodeAllocatableResources volumeStatuses
+  SelfSubjectAccessReviewSpec: authorizationOptions
+  SubjectAccessReviewSpec: authorizationOptions
+  TokenRequestSpec: attestations
   ResourcePoolStatusRequest: status
   ShardInfo: selector
   StorageVersion: status
-  SubjectAccessReviewStatus: evaluationError
+  SubjectAccessReviewStatus: conditionalDecision evaluationError
   VolumeError: errorCode
   VolumeMountStatus: volumeStatus
 

@@ -84,6 +84,7 @@ export {
 export {
   unimplemented as CompositePodGroup,
   unimplemented as EvictionRequest,
+  unimplemented as LifecycleV1alpha1Eviction,
 } from './shared/unimplemented.ts';
 export { csiDriverRules as CSIDriver } from './storage/csi-driver.ts';
 export { csiNodeRules as CSINode } from './storage/csi-node.ts';

@@ -9,7 +9,8 @@ type Kinds = typeof kinds;
  * The names of all kinds in the published API. Names with a version, such as `ResourceV1beta2DeviceClass`,
  * are excluded, because all versions of a kind share the same rules.
  */
-type BuiltInKind = Exclude<keyof Kinds, `${string}V${number}${string}`> | 'EventsV1Event';
+type BuiltInKind =
+  Exclude<keyof Kinds, `${string}V${number}${string}`> | 'EventsV1Event' | 'LifecycleV1alpha1Eviction';
 
 const TYPES: Readonly<Record<BuiltInKind, NamedResource>> = kinds;
 const RULES: { readonly [Kind in BuiltInKind]: KindRules<NonNullable<Kinds[Kind]['_type']>> } = builtIn;

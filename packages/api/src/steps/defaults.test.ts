@@ -77,7 +77,7 @@ test("DEF-1 each kind gets upstream's defaults, and defaulting is idempotent", (
           replicas: 0,
           podManagementPolicy: 'OrderedReady',
           serviceName: '',
-          updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: 0 } },
+          updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: 0, maxUnavailable: 1 } },
           persistentVolumeClaimRetentionPolicy: { whenDeleted: 'Retain', whenScaled: 'Retain' },
           revisionHistoryLimit: 10,
         },
@@ -254,7 +254,7 @@ test('volumes, probes and references inside a pod are defaulted too', () => {
     { name: 'A', valueFrom: { fieldRef: { fieldPath: 'metadata.name', apiVersion: 'v1' } } },
   ]);
   assert.deepEqual(container?.livenessProbe, {
-    httpGet: { port: 80, path: '/', scheme: 'HTTP' },
+    httpGet: { port: 80, path: '/', scheme: 'HTTP', protocol: 'HTTP1' },
     timeoutSeconds: 1,
     periodSeconds: 10,
     successThreshold: 1,

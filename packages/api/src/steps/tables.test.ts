@@ -438,7 +438,7 @@ test('rarely used kinds have the same columns as upstream', () => {
       'podgroups.scheduling.k8s.io',
       {
         spec: { schedulingPolicy: { gang: { minCount: 2 } } },
-        status: { conditions: [isTrue('PodGroupScheduled')] },
+        status: { conditions: [isTrue('PodGroupInitiallyScheduled')] },
       },
       { Name: 'x', Policy: 'Gang', Workload: '<none>', Status: 'Scheduled', Age: '5m' },
     ],

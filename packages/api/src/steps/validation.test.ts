@@ -282,11 +282,7 @@ test('invalid objects are reported with a field path and message', () => {
       { roleRef: { kind: 'Thing', name: 'r' } },
       ['roleRef.kind: Unsupported value: "Thing": supported values: "Role", "ClusterRole"'],
     ],
-    [
-      'roles',
-      { rules: [{ apiGroups: [''], resources: ['pods'] }] },
-      ['rules[0].verbs: Required value: verbs must contain at least one value'],
-    ],
+    ['roles', { rules: [{ apiGroups: [''], resources: ['pods'] }] }, ['rules[0].verbs: Required value']],
     [
       'poddisruptionbudgets',
       { spec: { minAvailable: '150%' } },
@@ -360,7 +356,7 @@ test('metadata is checked for every kind', () => {
     [
       'serviceaccounts',
       { ownerReferences: [{ apiVersion: 'v1', kind: 'Pod', name: 'p', uid: '' }] },
-      ['metadata.ownerReferences.uid: Invalid value: "": must not be empty'],
+      ['metadata.ownerReferences[0].uid: Required value'],
     ],
   ];
   const fieldsOf = (resource: Resource) => GOOD.find(([name]) => name === resource)?.[1] ?? {};
@@ -408,7 +404,7 @@ test('changes to immutable fields are rejected', () => {
         'statefulsets',
         good('statefulsets'),
         { spec: { selector, template, serviceName: 'y' } },
-        /^spec: Forbidden: updates to statefulset spec for fields other than 'replicas', 'ordinals'.* and 'minReadySeconds' are forbidden$/,
+        /^spec\.serviceName: Invalid value: null: field is immutable$/,
       ],
       [
         'pod image',
@@ -484,14 +480,14 @@ test('changes to immutable fields are rejected', () => {
         'secrets',
         { type: 'a/b' },
         { type: 'c/d' },
-        /^type: Invalid value: "c\/d": field is immutable$/,
+        /^type: Invalid value: null: field is immutable$/,
       ],
       [
         'role ref',
         'rolebindings',
         good('rolebindings'),
         { roleRef: { kind: 'Role', name: 'other' } },
-        /^roleRef: Invalid value: .*: cannot change roleRef$/,
+        /^roleRef: Invalid value: null: field is immutable$/,
       ],
       [
         'claim class',

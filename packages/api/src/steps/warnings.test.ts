@@ -194,8 +194,8 @@ test('the warning for a deprecated API version includes the removal release and 
     'v1 Endpoints is deprecated in v1.33+; use discovery.k8s.io/v1 EndpointSlice',
   );
   assert.equal(
-    warningOf('networking.k8s.io', 'v1beta1', 'ipaddresses'),
-    'networking.k8s.io/v1beta1 IPAddress is deprecated in v1.34+, unavailable in v1.37+',
+    warningOf('resource.k8s.io', 'v1beta2', 'deviceclasses'),
+    'resource.k8s.io/v1beta2 DeviceClass is deprecated in v1.36+, unavailable in v1.39+',
   );
   assert.equal(warningOf('networking.k8s.io', 'v1', 'ipaddresses'), undefined);
 });

@@ -236,6 +236,12 @@ test('TOKEN-1 a token is accepted for one minute after it expires, to allow for 
   );
 });
 
+test('a TokenRequest with attestations is rejected', async () => {
+  const body = { spec: { attestations: { admissionReviewAPIGroups: ['apps'] } } };
+  const { json } = await api.ask('POST /api/v1/namespaces/ns/serviceaccounts/default/token', { body });
+  assert.match(json.message, /spec\.attestations: .* only be specified with a webhook/);
+});
+
 test("a TokenRequest's metadata must match the service account in the path", async () => {
   const path = '/api/v1/namespaces/ns/serviceaccounts/default';
   const { uid } = (await api.ask(`GET ${path}`)).json.metadata;

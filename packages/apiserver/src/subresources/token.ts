@@ -56,6 +56,11 @@ export async function createToken(call: Call, deps: TokenDeps): Promise<Outcome>
   const spec = { ...request.spec, audiences };
   spec.expirationSeconds ??= SECONDS_DEFAULT;
   const problems = [...tokenSeconds('spec.expirationSeconds', spec.expirationSeconds)];
+  // Tokens for webhooks need a feature that is off by default.
+  if (spec.attestations !== undefined) {
+    const why = 'attestations may only be specified with a webhook bound object reference';
+    problems.push(invalid('spec.attestations', spec.attestations, why));
+  }
   if (problems.length > 0) throw errors.invalid(KIND, name, problems);
   const attributes: Attributes = {
     ...attributesOf(call, 'CREATE', request, undefined),

@@ -98,6 +98,24 @@ export const GAPS: readonly Gap[] = [
   },
   { types: ['PodSecurityContext'], fields: ['seLinuxChangePolicy'], instead: 'volumes are not relabeled' },
   { types: SECURITY_CONTEXTS, fields: ['windowsOptions'], instead: 'all nodes run Linux and ignore it' },
+  { types: ['PodSpec'], fields: ['evictionResponders'], instead: 'evictions do not wait for the responders' },
+  { types: ['PodSpec'], fields: ['podNetwork'], instead: 'the pod is connected to the pod network' },
+  {
+    types: ['Container', 'EphemeralContainer'],
+    fields: ['hostCgroupNamespace'],
+    instead: "the container gets its runtime's default cgroup namespace",
+  },
+  {
+    types: ['SecurityContext'],
+    fields: ['cgroupOptions'],
+    instead: "cgroups are mounted with the runtime's defaults",
+  },
+  { types: ['SeccompProfile'], fields: ['oci'], instead: 'the pod is rejected' },
+  {
+    types: ['VolumeMount'],
+    fields: ['bindMountOptions'],
+    instead: 'the volume is mounted without the options',
+  },
 
   // Volumes
   {
@@ -158,6 +176,21 @@ export const GAPS: readonly Gap[] = [
   },
 
   // Other kinds
+  {
+    types: ['DeploymentSpec', 'JobSpec'],
+    fields: ['scheduling'],
+    instead: 'each pod is scheduled on its own',
+  },
+  {
+    types: ['PodFailurePolicyRule'],
+    fields: ['name'],
+    instead: "the Job's failure reason does not name the rule",
+  },
+  {
+    types: ['CSINodeSpec'],
+    fields: ['driverRegistrations'],
+    instead: 'the kubelet registers drivers in `drivers`',
+  },
   {
     types: ['IngressBackend'],
     fields: ['resource'],

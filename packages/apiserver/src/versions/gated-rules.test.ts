@@ -5,7 +5,7 @@ import { Harness } from '../testing/harness.ts';
 const template = {
   metadata: { labels: { app: 'db' } },
   spec: {
-    hostnameOverride: 'db',
+    os: { name: 'linux' },
     containers: [{ name: 'db', image: 'db', lifecycle: { stopSignal: 'SIGINT' } }],
   },
 };
@@ -42,20 +42,19 @@ async function start(t: { after(end: () => Promise<void>): void }, featureGates:
 }
 
 test('fields behind a disabled feature gate are dropped, unless the stored object already has them', async (t) => {
-  const api = await start(t, ['HostnameOverride=false']);
+  const api = await start(t, ['MaxUnavailableStatefulSet=false', 'ContainerStopSignals=false']);
   const made = await api.make(sets, statefulSet);
   equal(made.spec.updateStrategy.rollingUpdate.maxUnavailable, undefined);
-  equal(made.spec.template.spec.hostnameOverride, undefined);
   deepEqual(made.spec.template.spec.containers[0].lifecycle, {});
 
-  const lenient = await start(t, ['MaxUnavailableStatefulSet=true']);
+  const lenient = await start(t, []);
   const kept = await lenient.make(sets, statefulSet);
   equal(kept.spec.updateStrategy.rollingUpdate.maxUnavailable, 2);
-  equal(kept.spec.template.spec.hostnameOverride, 'db');
+  equal(kept.spec.template.spec.containers[0].lifecycle.stopSignal, 'SIGINT');
 });
 
 test('a field dropped by a disabled feature gate changes neither the generation nor the resourceVersion', async (t) => {
-  const api = await start(t, []);
+  const api = await start(t, ['MaxUnavailableStatefulSet=false']);
   const body = { apiVersion: 'apps/v1', kind: 'StatefulSet', ...statefulSet };
   const apply = async () =>
     (await api.ask(`PATCH ${sets}/db?fieldManager=operator`, { body, type: 'application/apply-patch+yaml' }))
@@ -66,40 +65,74 @@ test('a field dropped by a disabled feature gate changes neither the generation 
   equal((await api.ask(`PUT ${sets}/db`, { body })).json.metadata.generation, 1);
 });
 
-test("a dropped field does not affect a new pod's QoS class", async (t) => {
-  const api = await start(t, ['PodLevelResources=false']);
-  await api.make('/api/v1/namespaces/ns/serviceaccounts', { metadata: { name: 'db' } });
-  const resources = { limits: { cpu: '1', memory: '1Gi' } };
-  const spec = { ...template.spec, serviceAccountName: 'db', resources };
-  const pod = await api.make('/api/v1/namespaces/ns/pods', { metadata: { name: 'db' }, spec });
-  equal(pod.status.qosClass, 'BestEffort');
-});
-
-test('the MutatingAdmissionPolicy, WatchList and HPAScaleToZero feature gates take effect', async (t) => {
-  const api = await start(t, ['MutatingAdmissionPolicy=false', 'WatchList=false', 'HPAScaleToZero=true']);
+test('the MutatingAdmissionPolicy feature gate takes effect', async (t) => {
+  const api = await start(t, ['MutatingAdmissionPolicy=false']);
   const admission = await api.ask('GET /apis/admissionregistration.k8s.io/v1');
   const names = admission.json.resources.map(({ name }: { name: string }) => name);
   equal(names.includes('mutatingadmissionpolicies'), false);
   equal(names.includes('validatingadmissionpolicies'), true);
-  const query = 'watch=true&sendInitialEvents=true&resourceVersionMatch=NotOlderThan';
-  const watch = await api.ask(`GET /api/v1/pods?${query}`);
-  equal(watch.code, 422);
-  match(watch.json.message, /unless the WatchList feature gate is enabled/);
-  match(
-    (await api.ask('GET /metrics')).text,
-    /kubernetes_feature_enabled\{name="WatchList",stage="BETA"\} 0/,
-  );
+});
 
-  equal((await api.make(autoscalers, autoscaler('External'))).spec.minReplicas, 0);
-  const blind = await api.ask(`POST ${autoscalers}`, { body: autoscaler('Resource') });
+test('values that need a feature gate are only accepted while it is enabled', async (t) => {
+  const podCertificate = { signerName: 'example.com/a', keyType: 'MLDSA44', keyPath: 'key' };
+  const withPod = (spec: object) => ({
+    metadata: { generateName: 'a-' },
+    spec: { ...statefulSet.spec, template: { ...template, spec: { ...template.spec, ...spec } } },
+  });
+  const cases = [
+    [autoscalers, autoscaler('External'), /minReplicas: .* greater than or equal to 1$/],
+    [
+      sets,
+      { ...statefulSet, spec: { ...statefulSet.spec, updateStrategy: { type: 'Recreate' } } },
+      /'OnDelete'$/,
+    ],
+    [sets, withPod({ volumes: [{ name: 'v', projected: { sources: [{ podCertificate }] } }] }), /"MLDSA44"/],
+    [sets, withPod({ securityContext: { seLinuxChangePolicy: 'MountOption' } }), /values: "Recursive"$/],
+    [sets, withPod({ podNetwork: 'Isolated' }), /NetworkIsolatedPods feature gate is disabled$/],
+  ] as const;
+  const gates = [
+    'HPAScaleToZero',
+    'StatefulSetRecreateStrategy',
+    'PodCertificateMLDSA',
+    'SELinuxMount',
+    'NetworkIsolatedPods',
+  ];
+  const on = await start(
+    t,
+    gates.map((gate) => `${gate}=true`),
+  );
+  const off = await start(
+    t,
+    gates.map((gate) => `${gate}=false`),
+  );
+  for (const [path, body, message] of cases) {
+    await on.make(path, body);
+    match((await off.ask(`POST ${path}`, { body })).json.message, message);
+  }
+
+  const blind = await on.ask(`POST ${autoscalers}`, { body: autoscaler('Resource') });
   match(blind.json.message, /spec\.metrics: Forbidden: must specify at least one Object or External metric/);
 });
 
-test('names of Services may begin with a digit unless the gate is off', async (t) => {
+test('names of Services may begin with a digit', async (t) => {
   const service = { metadata: { name: '1st' }, spec: { ports: [{ port: 80 }] } };
   const api = await start(t, []);
   equal((await api.make('/api/v1/namespaces/ns/services', service)).metadata.name, '1st');
-  const strict = await start(t, ['RelaxedServiceNameValidation=false']);
-  const refused = await strict.ask('POST /api/v1/namespaces/ns/services', { body: service });
-  match(refused.json.message, /metadata\.name: Invalid value: "1st": a DNS-1035 label must/);
+});
+
+test('CSINodes have a status subresource, and pods have no dynamic one', async (t) => {
+  const api = await start(t, []);
+  const path = '/apis/storage.k8s.io/v1/csinodes';
+  const node = await api.make(path, { metadata: { name: 'n' }, spec: { drivers: [] } });
+  const body = {
+    ...node,
+    metadata: { ...node.metadata, labels: { a: 'b' } },
+    status: { storageHealth: [{ name: 'd' }] },
+  };
+  deepEqual((await api.ask(`PUT ${path}/n/status`, { body })).json, node);
+  const { resources } = (await api.ask('GET /api/v1')).json;
+  deepEqual(
+    resources.filter(({ name }: { name: string }) => /^pods\/(dynamic|resize)$/.test(name)).length,
+    1,
+  );
 });

@@ -45,3 +45,28 @@ test('a claim template that was stored with both forms of its data source accept
   prepareForUpdate(resource, applied, old);
   assert.deepEqual(applied.spec, old.spec);
 });
+
+test('the Recreate strategy has no rolling update settings', () => {
+  assert.equal(problems(SETS, set({ updateStrategy: { type: 'Recreate' } })), '');
+  assert.match(
+    problems(SETS, set({ updateStrategy: { type: 'Recreate', rollingUpdate: {} } })),
+    /only allowed for/,
+  );
+  assert.match(problems(SETS, set({ updateStrategy: { type: 'Other' } })), /^.*'OnDelete', or 'Recreate'$/);
+});
+
+test('the default of maxUnavailable does not increment the generation of a StatefulSet that lacks it', () => {
+  const resource = findResource('apps', 'v1', 'statefulsets');
+  assert.ok(resource);
+  const withLimit = (maxUnavailable?: number) =>
+    ({
+      metadata: { name: 's', generation: 1 },
+      spec: { updateStrategy: { type: 'RollingUpdate', rollingUpdate: { partition: 0, maxUnavailable } } },
+    }) as StatefulSet;
+  const updates = [withLimit(1), withLimit(2)];
+  for (const update of updates) prepareForUpdate(resource, update, withLimit());
+  assert.deepEqual(
+    updates.map(({ metadata }) => metadata.generation),
+    [1, 2],
+  );
+});

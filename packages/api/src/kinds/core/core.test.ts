@@ -75,8 +75,24 @@ const INVALID: [target: string, Fields, RegExp][] = [
   ],
   [
     'pods',
-    pod({ securityContext: { seLinuxChangePolicy: 'MountOption' } }),
-    /supported values: "Recursive"$/,
+    pod({
+      resources: { limits: { cpu: '1' } },
+      initContainers: [
+        { name: 'i', image: 'i', resources: { requests: { cpu: '1' }, limits: { cpu: '2' } } },
+      ],
+    }),
+    /^spec\.initContainers\[0\]\.resources\.limits\[cpu\]: .* pod limits of 1$/,
+  ],
+  ['pods', pod({ podNetwork: 'Isolated' }), /NetworkIsolatedPods feature gate is disabled$/],
+  [
+    'podtemplates',
+    {
+      template: pod({
+        volumes: [{ name: 'v', image: {} }],
+        containers: [{ name: 'c', image: 'i', volumeMounts: [{ name: 'v', mountPath: '/v' }] }],
+      }),
+    },
+    /image\.reference: Required value/,
   ],
   ['pods', pod({ securityContext: { sysctls: [{ name: 'a'.repeat(254), value: '1' }] } }), /at most 253/],
   [
@@ -107,7 +123,7 @@ const INVALID: [target: string, Fields, RegExp][] = [
   [
     'configmaps',
     { metadata: { ownerReferences: [{ apiVersion: 'apps/', kind: 'K', name: 'n', uid: 'u' }] } },
-    /version must not be empty/,
+    /must be <group>\/<version> or <version>/,
   ],
   ['nodes', annotated('scheduler.alpha.kubernetes.io/taints', '{'), /must be a JSON list of Taint objects/],
   ['nodes', annotated(AVOID, '{"preferAvoidPods":[{}]}'), /\[0\]\.PodSignature: Required value/],
@@ -148,9 +164,9 @@ const VALID: [name: string, target: string, Fields, stored?: Fields][] = [
     pod({ initContainers: [{ ...restarts, restartPolicy: 'Always' }] }),
   ],
   [
-    'a template with an image volume that has no reference',
-    'podtemplates',
-    { template: pod({ volumes: [{ name: 'v', image: {} }] }) },
+    'SELinux labels as a mount option',
+    'pods',
+    pod({ securityContext: { seLinuxChangePolicy: 'MountOption' } }),
   ],
   [
     'a sysctl that only looks like an IPC one',
@@ -267,12 +283,10 @@ test('pod defaults: no init container annotations, and huge pages limits for the
   ]);
 });
 
-test('resize and ephemeralcontainers leave the metadata alone, and resize needs a kubelet that reports resources', () => {
+test('resize and ephemeralcontainers leave the metadata alone', () => {
   const stored = pod({}, { metadata: { finalizers: ['example.com/a'] } });
   for (const target of ['pods/resize', 'pods/ephemeralcontainers'])
     assert.deepEqual(write(target, pod(), stored).object.metadata.finalizers, ['example.com/a']);
-  const running = pod({}, { status: { containerStatuses: [{ name: 'c', state: { running: {} } }] } });
-  assert.match(write('pods/resize', pod(), running).errors, /without support for resize/);
 });
 
 test('a resize cannot change the resize policy', () => {
@@ -280,10 +294,107 @@ test('a resize cannot change the resize policy', () => {
   assert.match(errors, /only cpu and memory resources are mutable/);
 });
 
-test('a new pod keeps the QoS class that the client sent', () => {
+test('a client cannot choose the QoS class of a new pod', () => {
   const { object } = write<Pod>('pods', pod({}, { status: { phase: 'Running', qosClass: 'Burstable' } }));
-  assert.deepEqual(object.status, { phase: 'Pending', qosClass: 'Burstable' });
+  assert.deepEqual(object.status, { phase: 'Pending', qosClass: 'BestEffort' });
 });
+
+test('pod-level limits default to the sum of the containers only if every container has one', () => {
+  const limits = { cpu: '1', memory: '1Gi' };
+  const containers = [
+    { name: 'a', image: 'i', resources: { limits } },
+    { name: 'b', image: 'i', resources: { limits: { cpu: '2' } } },
+  ];
+  const { spec } = write<Pod>('pods', pod({ containers, resources: { requests: { memory: '2Gi' } } })).object;
+  assert.deepEqual(spec.resources, { requests: { cpu: '3', memory: '2Gi' }, limits: { cpu: '3' } });
+});
+
+test('empty pod-level resources leave the QoS class to the containers', () => {
+  const { object } = write<Pod>('pods', pod({ ...limited({ cpu: '1', memory: '1Gi' }), resources: {} }));
+  assert.equal(object.status?.qosClass, 'Guaranteed');
+});
+
+test('an update that omits the pod-level resources keeps them', () => {
+  const resources = { requests: { cpu: '1' }, limits: { cpu: '1' } };
+  for (const target of ['pods', 'pods/resize']) {
+    const { object, errors } = write<Pod>(target, pod(), pod({ resources }));
+    assert.deepEqual([object.spec.resources, errors], [resources, '']);
+  }
+});
+
+test('a resize can change the size of a memory-backed volume, and nothing else about volumes', () => {
+  const sized = (sizeLimit: string, medium?: string, name = 'v') =>
+    pod({ volumes: [{ name, emptyDir: { medium, sizeLimit } }] });
+  const stored = sized('1Mi', 'Memory');
+  const { object, errors } = write<Pod>('pods/resize', sized('2Mi', 'Memory'), stored);
+  assert.deepEqual([object.spec.volumes?.[0]?.emptyDir?.sizeLimit, errors], ['2Mi', '']);
+  assert.match(write('pods/resize', sized('2Mi'), sized('1Mi')).errors, /only mutable for memory-backed/);
+  assert.match(write('pods/resize', sized('1Mi'), stored).errors, /only sizeLimit of memory-backed/);
+  assert.match(write('pods/resize', sized('1Mi', 'Memory', 'w'), stored).errors, /may not be renamed/);
+  assert.match(write('pods/resize', pod(), stored).errors, /may not be added or removed/);
+  assert.match(write('pods', sized('2Mi', 'Memory'), stored).errors, /may not change fields/);
+});
+
+test('a pod that was stored before probes had a protocol can be updated', () => {
+  const resource = findResource('', 'v1', 'pods');
+  assert.ok(resource);
+  const old = write<Pod>(
+    'pods',
+    pod({ containers: [{ name: 'c', image: 'i', livenessProbe: { httpGet: { port: 80 } } }] }),
+  ).object;
+  const updated = structuredClone(old);
+  delete old.spec.containers[0]?.livenessProbe?.httpGet?.protocol;
+  prepareForUpdate(resource, updated, old);
+  assert.deepEqual([updated, validate(resource, updated, old)], [old, []]);
+});
+
+test('a status write that omits the generated claims keeps them', () => {
+  const resourceClaims = [{ name: 'gpu', resourceClaimTemplateName: 't' }];
+  const resourceClaimStatuses = [{ name: 'gpu', resourceClaimName: 'x-gpu' }];
+  const stored = pod({ resourceClaims }, { status: { resourceClaimStatuses } });
+  assert.deepEqual(write<Pod>('pods/status', pod({ resourceClaims }), stored).object.status, {
+    resourceClaimStatuses,
+  });
+});
+
+const probing = (livenessProbe: object) => ({ containers: [{ name: 'c', image: 'i', livenessProbe }] });
+const mounting = (source: object) => ({ volumes: [{ name: 'v', ...source }] });
+const certificate = (fields: object) =>
+  mounting({
+    projected: {
+      sources: [
+        { podCertificate: { signerName: 'example.com/a', keyType: 'ED25519', keyPath: 'k', ...fields } },
+      ],
+    },
+  });
+
+const SPECS: [spec: object, RegExp][] = [
+  [mounting({ emptyDir: { mode: 0o1777 } }), /^$/],
+  [mounting({ emptyDir: { mode: 0o2000 } }), /emptyDir\.mode: .* between 0 and 01777/],
+  [mounting({ secret: { secretName: 's', defaultUser: -1 } }), /secret\.defaultUser: Invalid/],
+  [
+    mounting({ configMap: { name: 'c', items: [{ key: 'k', path: 'p', user: 2 ** 31 }] } }),
+    /items\[0\]\.user: Invalid/,
+  ],
+  [certificate({ user: -1 }), /podCertificate\.user: Invalid/],
+  [certificate({ keyType: 'MLDSA65' }), /keyType: Unsupported value: "MLDSA65": .*"ED25519"$/],
+  [certificate({ userAnnotations: { plain: 'a' } }), /userAnnotations: .* must be a domain-prefixed key/],
+  [probing({ httpGet: { port: 80, protocol: 'HTTP2' } }), /^$/],
+  [
+    probing({ httpGet: { port: 80, protocol: 'HTTP2', scheme: 'HTTPS' } }),
+    /only supported with HTTP \(H2C\)$/,
+  ],
+  [probing({ httpGet: { port: 80, protocol: 'HTTP2', host: 'a' } }), /host: .* must be empty/],
+  [probing({ grpc: { port: 80, mode: 'tls' } }), /supported values: "Plaintext", "TLS"$/],
+  [{ resources: { limits: { pids: '200' } } }, /^\S+ Forbidden: requires the PerPodPIDLimit feature gate$/],
+  [
+    { securityContext: { seccompProfile: { type: 'RuntimeDefault', oci: {} } } },
+    /may only be specified when/,
+  ],
+];
+
+for (const [spec, expected] of SPECS)
+  test(`a pod with ${JSON.stringify(spec)}`, () => assert.match(write('pods', pod(spec)).errors, expected));
 
 test('a quota warns if its requests exceed its limits', () => {
   const { warnings } = write('resourcequotas', { spec: { hard: { cpu: '2', 'limits.cpu': '1' } } });

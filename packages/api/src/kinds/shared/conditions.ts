@@ -33,18 +33,3 @@ function* validateDetails(condition: Condition, path: string): Errors {
   }
   yield* atMostBytes(`${path}.message`, message ?? '', MESSAGE_BYTES_MAX);
 }
-
-/**
- * Like `validateConditions`, but with the messages that PodCertificateRequests use for missing fields and
- * duplicate types.
- */
-export function* validateMetaConditions(conditions: readonly Condition[], field: string): Errors {
-  const types = new Set<string>();
-  for (const [condition, at] of withPaths(conditions, field)) {
-    yield* unique(at, condition.type, types);
-    if (!condition.type) yield required(`${at}.type`, 'is required');
-    else yield* qualifiedName(`${at}.type`, condition.type);
-    yield* oneOf(`${at}.status`, condition.status, STATUSES);
-    yield* validateDetails(condition, at);
-  }
-}

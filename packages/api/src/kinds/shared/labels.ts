@@ -25,6 +25,19 @@ export function* validateAnnotations(
   if (bytes > ANNOTATIONS_BYTES_MAX) yield tooLong(path, ANNOTATIONS_BYTES_MAX);
 }
 
+/** Validates the user annotations that are passed to a pod certificate's signer. Each key must have a domain prefix. */
+export function* validateUserAnnotations(
+  annotations: Record<string, string> | undefined,
+  field: string,
+): Errors {
+  const wrong = [...validateAnnotations(annotations, field)];
+  yield* wrong;
+  if (wrong.length > 0) return;
+  for (const key of Object.keys(annotations ?? {}))
+    if (!key.includes('/'))
+      yield invalid(field, key.toLowerCase(), 'must be a domain-prefixed key (such as "acme.io/foo")');
+}
+
 export function* validateLabelSelector(selector: LabelSelector | undefined, path: string): Errors {
   yield* validateLabels(selector?.matchLabels, `${path}.matchLabels`);
   for (const [{ key, operator, values = [] }, at] of withPaths(

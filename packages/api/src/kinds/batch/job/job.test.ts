@@ -57,6 +57,15 @@ test("a job's managedBy and restart policy are validated", () => {
   assert.match(job({ podFailurePolicy }, 'OnFailure'), /only "Never" is supported when podFailurePolicy is/);
 });
 
-test('a Job cannot disown its manual selector', () => {
-  assert.match(problems(JOBS, selecting(false), selecting(true)), /`selector` not auto-generated/);
+test('the selector of a stored Job is not checked against the generated one', () => {
+  assert.equal(problems(JOBS, selecting(false), selecting(true)), '');
+});
+
+test('the annotations that name a Workload come as a pair, and are immutable', () => {
+  const job = (annotations: object) => ({ ...selecting(true), metadata: { annotations } });
+  const [workload, group] = ['scheduling.k8s.io/workload-name', 'scheduling.k8s.io/group-template-name'];
+  const both = job({ [workload]: 'w', [group]: 'g' });
+  assert.equal(problems(JOBS, both), '');
+  assert.match(problems(JOBS, job({ [workload]: 'w' })), /^metadata\S+group-template-name\]: Required value/);
+  assert.match(problems(JOBS, job({ [workload]: 'w' }), both), /^\S+group-template-name\]: .*is immutable$/);
 });

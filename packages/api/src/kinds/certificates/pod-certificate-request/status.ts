@@ -14,7 +14,7 @@ import { isEmailAddress } from '../../../x509/email-address.ts';
 import { pemBlocks } from '../../../x509/pem.ts';
 import { publicKeyOf } from '../../../x509/public-key.ts';
 import { type Errors, present } from '../../shared/checks.ts';
-import { validateMetaConditions } from '../../shared/conditions.ts';
+import { validateConditions } from '../../shared/conditions.ts';
 
 const CHAIN_BYTES_MAX = 100 * 1024;
 const MINUTE_MS = 60_000;
@@ -31,7 +31,7 @@ export function* validatePodCertificateOutcome(
   old: PodCertificateRequest,
   nowMs: number | undefined,
 ): Errors {
-  const wrong = [...validateConditions(status)];
+  const wrong = [...validateVerdicts(status)];
   yield* wrong;
   if (wrong.length > 0) return;
   const outcome = outcomeOf(status);
@@ -56,7 +56,7 @@ function outcomeOf(status: PodCertificateRequestStatus | undefined): string | un
   return status?.conditions?.find(({ type }) => OUTCOMES.includes(type))?.type;
 }
 
-function* validateConditions({ conditions = [] }: PodCertificateRequestStatus): Errors {
+function* validateVerdicts({ conditions = [] }: PodCertificateRequestStatus): Errors {
   let outcomeCount = 0;
   for (const [index, { type, status }] of conditions.entries()) {
     const at = `status.conditions[${index}]`;
@@ -71,7 +71,7 @@ function* validateConditions({ conditions = [] }: PodCertificateRequestStatus): 
     }
     if (status !== 'True') yield notSupported(`${at}.status`, status, ['True']);
   }
-  yield* validateMetaConditions(conditions, 'status.conditions');
+  yield* validateConditions(conditions, 'status.conditions');
 }
 
 function issuedProblem(

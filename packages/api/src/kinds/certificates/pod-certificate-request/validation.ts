@@ -10,7 +10,7 @@ import type { ValidationOptions } from '../../../kind-rules.ts';
 import { certificateRequestOfDer } from '../../../x509/certificate-request.ts';
 import { publicKeyOf, weaknessOf } from '../../../x509/public-key.ts';
 import { dnsSubdomain, type Errors, immutable } from '../../shared/checks.ts';
-import { validateAnnotations } from '../../shared/labels.ts';
+import { validateUserAnnotations } from '../../shared/labels.ts';
 import { validateSignerName } from '../../shared/signer-names.ts';
 import { validatePodCertificateOutcome } from './status.ts';
 
@@ -57,16 +57,6 @@ function* validateSpec(spec: PodCertificateRequestSpec): Errors {
       `must be in the range [${HOUR_SECONDS}, ${secondsMax}]`,
     );
   yield* validateKey(spec);
-}
-
-/** Validates the user annotations that are passed to the signer. Each key must have a domain prefix. */
-function* validateUserAnnotations(annotations: Record<string, string> | undefined, field: string): Errors {
-  const wrong = [...validateAnnotations(annotations, field)];
-  yield* wrong;
-  if (wrong.length > 0) return;
-  for (const key of Object.keys(annotations ?? {}))
-    if (!key.includes('/'))
-      yield invalid(field, key.toLowerCase(), 'must be a domain-prefixed key (such as "acme.io/foo")');
 }
 
 /**

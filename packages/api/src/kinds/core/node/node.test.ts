@@ -31,3 +31,11 @@ test('a kubelet config source must name a ConfigMap key', () => {
   const used = { status: { config: { active: { configMap: map } } } };
   assert.match(problems(NODES, used, {}), /status\.config\.active\.configMap\.uid: Required value/);
 });
+
+test('the controllers that disable preemption for resizes are a set of label keys', () => {
+  const policy = (...disableResizePreemption: string[]) =>
+    problems(NODES, { spec: { podPreemptionPolicy: { disableResizePreemption } } });
+  assert.equal(policy('example.com/a', 'b'), '');
+  assert.match(policy('a', 'a'), /\[1\]: Duplicate value/);
+  assert.match(policy('a b'), /\[0\]: Invalid value/);
+});

@@ -267,7 +267,7 @@ const BAD_JOBS: [name: string, object, RegExp][] = [
   [
     'maxFailedIndexes without backoffLimitPerIndex',
     job({ completions: 5, completionMode: 'Indexed', maxFailedIndexes: 1 }),
-    /backoffLimitPerIndex: Required value: when maxFailedIndexes/,
+    /backoffLimitPerIndex: Required value: must be set when maxFailedIndexes/,
   ],
   [
     'pods whose names get too long',

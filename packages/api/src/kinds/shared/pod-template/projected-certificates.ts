@@ -12,7 +12,7 @@ import {
 } from '../../../field-errors.ts';
 import type { ClusterTrustBundleProjection, PodCertificateProjection } from '../../../generated/types.ts';
 import { type Errors, userId } from '../checks.ts';
-import { validateLabelSelector } from '../labels.ts';
+import { validateLabelSelector, validateUserAnnotations } from '../labels.ts';
 import { trustBundleNameErrors, validateSignerName } from '../signer-names.ts';
 import { unreservedPath } from './file-paths.ts';
 
@@ -57,6 +57,7 @@ function* validateKeyType(type: string, path: string): Errors {
 export function* validatePodCertificateSource(source: PodCertificateProjection, path: string): Errors {
   const { signerName, keyType, maxExpirationSeconds: seconds } = source;
   yield* validateSignerName(`${path}.signerName`, signerName);
+  yield* ratcheted(validateUserAnnotations(source.userAnnotations, `${path}.userAnnotations`));
   yield* userId(`${path}.user`, source.user);
   yield* validateKeyType(keyType, `${path}.keyType`);
   const at = `${path}.maxExpirationSeconds`;
