@@ -174,7 +174,8 @@ export interface ClusterObjects {
   storageClass(name: string): DeepReadonly<StorageClass> | undefined;
   csiNode(name: string): DeepReadonly<CSINode> | undefined;
   csiDriver(name: string): DeepReadonly<CSIDriver> | undefined;
-  storageCapacities(): readonly DeepReadonly<CSIStorageCapacity>[];
+  /** Returns the capacities that may be accessible from the node. The caller checks their `nodeTopology`. */
+  storageCapacities(node: AnyNode): readonly DeepReadonly<CSIStorageCapacity>[];
   /** Provided by the scheduler's optional `devices` feature. */
   readonly devices?: DevicePlans;
 }

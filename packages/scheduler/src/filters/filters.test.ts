@@ -516,7 +516,9 @@ describe('VolumeBinding', () => {
     });
   }
   test('an ephemeral volume waits for a claim that its pod owns', () => {
-    const owner = pod('p', { spec: { volumes: [{ name: 'v', ephemeral: { volumeClaimTemplate: { spec: {} } } }] } });
+    const owner = pod('p', {
+      spec: { volumes: [{ name: 'v', ephemeral: { volumeClaimTemplate: { spec: {} } } }] },
+    });
     const why = (found?: PersistentVolumeClaim) =>
       run(volumeBinding, owner, nodes, { volumeClaim: () => found })['*'] ?? '';
     const ownerReferences = [

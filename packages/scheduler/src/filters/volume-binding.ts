@@ -189,7 +189,7 @@ function hasCapacity(claim: AnyClaim, node: AnyNode, driver: string, objects: Cl
 /** Returns the first CSIStorageCapacity that has room for the claim's volume on this node. */
 export function capacityFor(claim: AnyClaim, node: AnyNode, objects: ClusterObjects) {
   return objects
-    .storageCapacities()
+    .storageCapacities(node)
     .find(({ storageClassName, nodeTopology, capacity, maximumVolumeSize }) => {
       if (storageClassName !== storageClassOf(claim) || nodeTopology === undefined) return false;
       const room = maximumVolumeSize ?? capacity;
