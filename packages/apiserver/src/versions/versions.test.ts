@@ -91,10 +91,10 @@ test('pod groups are validated once their version is enabled', async (t) => {
   const changed = await put({ schedulingPolicy: { basic: {} } });
   match(changed.json.message, /spec\.schedulingPolicy\.basic: Invalid value: null: field is immutable/);
   deepEqual((await put(gang(3))).json.spec, { ...gang(3), disruptionMode: { single: {} } });
-  const podGroupTemplates = [{ name: 'a', ...gang(0) }];
+  const podGroupTemplates = [{ name: 'a', ...gang(-1) }];
   const body = { metadata: { name: 'w' }, spec: { podGroupTemplates } };
   const small = await api.ask(`POST ${path}/workloads`, { body });
-  match(small.json.message, /gang\.minCount: Invalid value: 0: must be greater than or equal to 1/);
+  match(small.json.message, /gang\.minCount: Invalid value: -1: must be greater than or equal to 1/);
 });
 
 const QUICK = ['v1', 'apps/v1', 'api/all'];

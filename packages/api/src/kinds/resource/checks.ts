@@ -20,6 +20,7 @@ import type {
   Quantity,
 } from '../../generated/types.ts';
 import { skipsNodeOperation } from '../../helpers/node-operations.ts';
+import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import { dns1123SubdomainErrors, labelValueErrors, SUBDOMAIN_CHARACTERS_MAX } from '../../names.ts';
 import { parseQuantity } from '../../quantity.ts';
 import {
@@ -258,14 +259,15 @@ export function* validateBindingConditions(rules: BindingRules, path: string): E
 }
 
 const UUID = /^[\da-f]{8}-[\da-f]{4}-[\da-f]{4}-[\da-f]{4}-[\da-f]{12}$/;
-const OTHER_UUID =
-  /^(urn:uuid:)?[\da-f]{8}-([\da-f]{4}-){3}[\da-f]{12}$|^\{[\da-f]{8}-([\da-f]{4}-){3}[\da-f]{12}\}$|^[\da-f]{32}$/i;
-const UUID_LENGTHS = [32, 36, 38, 45];
 
 export function* shareId(id: string | undefined, path: string): Errors {
-  if (id === undefined || UUID.test(id)) return;
-  const why = OTHER_UUID.test(id)
-    ? 'uid must be in RFC 4122 normalized form, `xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx` with lowercase hexadecimal characters'
-    : `error validating uid: ${UUID_LENGTHS.includes(id.length) ? 'invalid UUID format' : `invalid UUID length: ${id.length}`}`;
-  yield invalid(path, id, why);
+  if (id !== undefined && !UUID.test(id))
+    yield invalid(path, id, 'must be a lowercase UUID in 8-4-4-4-12 format');
+}
+
+/** Rejects a change to any of the `fields`. Unlike `immutable`, it does not repeat the value. */
+export function* unchanged<T>(path: string, now: T, old: T, fields: readonly (keyof T & string)[]): Errors {
+  for (const field of fields)
+    if (!semanticEqual(now[field], old[field]) || (now[field] === undefined) !== (old[field] === undefined))
+      yield invalid(path === '' ? field : `${path}.${field}`, undefined, 'field is immutable');
 }

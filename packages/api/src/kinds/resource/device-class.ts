@@ -1,9 +1,8 @@
-import { invalid } from '../../field-errors.ts';
 import type { DeviceClass } from '../../generated/types.ts';
 import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import type { KindRules, ValidationOptions } from '../../kind-rules.ts';
-import type { Errors } from '../shared/checks.ts';
-import { isExtendedResource } from '../shared/resources.ts';
+import { qualifiedNameErrors } from '../../names.ts';
+import { because, type Errors } from '../shared/checks.ts';
 import { agePrinter } from '../shared/table.ts';
 import * as check from './checks.ts';
 import { CONFIGURATIONS_MAX, validateSelectors } from './requests.ts';
@@ -29,6 +28,15 @@ function* validateDeviceClass(
   yield* check.list(config, 'spec.config', CONFIGURATIONS_MAX, ({ opaque }, at) =>
     check.validateConfiguration(opaque, at, isStored('config')),
   );
-  if (name !== undefined && !isExtendedResource(name))
-    yield invalid('spec.extendedResourceName', name, 'must be a valid extended resource name');
+  if (name !== undefined) yield* because('spec.extendedResourceName', name, extendedNameErrors(name));
+}
+
+function extendedNameErrors(name: string): string[] {
+  return [
+    ...(name.includes('/') ? [] : ["a name must be a domain-prefixed path, such as 'example.com/my-prop'"]),
+    ...(name.includes('kubernetes.io/') ? ['must not have "kubernetes.io/" domain'] : []),
+    ...(name.startsWith('requests.') ? ['must not have "requests." prefix'] : []),
+    // A ResourceQuota refers to the resource by this name.
+    ...qualifiedNameErrors(`requests.${name}`),
+  ];
 }

@@ -235,7 +235,7 @@ table(
       /results\[0\]\.driver: Required/,
       /results\[0\]\.pool: Invalid value: "B"/,
       /results\[0\]\.device: Invalid value: "GPU"/,
-      /results\[0\]\.shareID: Invalid value: "x": error validating uid: invalid UUID length: 1$/,
+      /results\[0\]\.shareID: Invalid value: "x": must be a lowercase UUID in 8-4-4-4-12 format$/,
     ],
     [
       'with conditions for success only',
@@ -289,7 +289,7 @@ test('an allocation can be removed but not changed, and a terminating claim cann
   const status = (change: Fields, write: Write = {}) =>
     problems('resourceclaims', { ...claim({}), ...change }, { old, subresource: 'status', ...write }).join();
   assert.equal(status({ status: {} }), '');
-  assert.match(status(allocated({ device: 'gpu-1' })), /^status\.allocation: .*field is immutable$/);
+  assert.match(status(allocated({ device: 'gpu-1' })), /^status\.allocation: .*cannot be modified once set$/);
   const reserved = { status: { allocation, reservedFor: [consumer] } };
   assert.match(
     status(reserved, { metadata: { deletionTimestamp: 't' } }),
@@ -309,7 +309,7 @@ table('deviceclasses', { spec: {} }, [
   [
     'the name of a native resource',
     { spec: { extendedResourceName: 'cpu' } },
-    /^spec\.extendedResourceName: Invalid value: "cpu": must be a valid extended resource name$/,
+    /^spec\.extendedResourceName: Invalid value: "cpu": a name must be a domain-prefixed path/,
   ],
 ]);
 
@@ -377,12 +377,12 @@ table('resourceslices', slice({}), [
   [
     'with an empty attribute',
     attribute({}),
-    /attributes\[model\]: Invalid value: "": exactly one value must be/,
+    /attributes\[model\]: Invalid value: "": must specify one of: `int`/,
   ],
   [
     'with two values',
     attribute({ int: 1, bool: true }),
-    /attributes\[model\]: Invalid value: .*exactly one value/,
+    /attributes\[model\]: Invalid value: .*must specify exactly one of/,
   ],
   [
     'with a wrong version',

@@ -1,8 +1,7 @@
-import { invalid, OMITTED } from '../../field-errors.ts';
+import { invalid, OMITTED, required } from '../../field-errors.ts';
 import type { PodGroup, PodGroupResourceClaim, PodGroupTemplate } from '../../generated/types.ts';
-import { semanticEqual } from '../../helpers/semantic-equal.ts';
 import { CLIENT_METADATA, type KindRules } from '../../kind-rules.ts';
-import { list, set } from '../resource/checks.ts';
+import { list, set, unchanged } from '../resource/checks.ts';
 import {
   dnsLabel,
   dnsSubdomain,
@@ -64,7 +63,8 @@ export function* validateGroup(group: Group, old: Group | undefined, path: strin
   const { schedulingPolicy: policy, disruptionMode, priorityClassName } = group;
   const at = `${path}.schedulingPolicy`;
   yield* exactlyOne(at, policy, ['basic', 'gang']);
-  if (policy.gang !== undefined && policy.gang.minCount < 1)
+  if (policy.gang?.minCount === 0) yield required(`${at}.gang.minCount`);
+  if (policy.gang !== undefined && policy.gang.minCount < 0)
     yield invalid(`${at}.gang.minCount`, policy.gang.minCount, 'must be greater than or equal to 1');
   if (old !== undefined) {
     yield* unchanged(at, policy, old.schedulingPolicy, ['basic']);
@@ -95,12 +95,6 @@ export function* validateGroup(group: Group, old: Group | undefined, path: strin
 function* validateClaim(claim: PodGroupResourceClaim, path: string): Errors {
   yield* exactlyOne(path, claim, ['resourceClaimName', 'resourceClaimTemplateName']);
   yield* requiredAs(dnsLabel, `${path}.name`, claim.name);
-}
-
-export function* unchanged<T>(path: string, now: T, old: T, fields: readonly (keyof T & string)[]): Errors {
-  for (const field of fields)
-    if (!semanticEqual(now[field], old[field]) || (now[field] === undefined) !== (old[field] === undefined))
-      yield invalid(`${path}.${field}`, undefined, 'field is immutable');
 }
 
 function statusOf(conditions: NonNullable<NonNullable<PodGroup['status']>['conditions']>): string {

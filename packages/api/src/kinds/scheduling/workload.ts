@@ -1,11 +1,11 @@
 import { forbidden, invalid } from '../../field-errors.ts';
 import type { PodGroupTemplate, Workload } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
-import { set } from '../resource/checks.ts';
+import { set, unchanged } from '../resource/checks.ts';
 import { dnsLabel, type Errors, pathSegment, requiredAs } from '../shared/checks.ts';
 import { agePrinter } from '../shared/table.ts';
 import { exactlyOne } from '../shared/union.ts';
-import { unchanged, validateGroup } from './pod-group.ts';
+import { validateGroup } from './pod-group.ts';
 
 const TEMPLATES = 'spec.podGroupTemplates';
 const TEMPLATES_MAX = 8;

@@ -1,7 +1,7 @@
 import type { ResourceClaim } from '../../../generated/types.ts';
 import { CLIENT_METADATA, type KindRules } from '../../../kind-rules.ts';
-import { immutable } from '../../shared/checks.ts';
 import { withNameAndAge } from '../../shared/table.ts';
+import { unchanged } from '../checks.ts';
 import { defaultDeviceClaim, requestNamesOf, validateDeviceClaim } from '../requests.ts';
 import { resourceClaimQuota } from './quota.ts';
 import { dropReleasedDevices, validateClaimStatus } from './status.ts';
@@ -10,10 +10,10 @@ export const resourceClaimRules: KindRules<ResourceClaim> = {
   applyDefaults: ({ spec }) => defaultDeviceClaim(spec?.devices),
   statusIgnores: CLIENT_METADATA,
   subresources: { status: dropReleasedDevices },
-  validate: ({ spec }, old, _subresource, options) =>
+  validate: (claim, old, _subresource, options) =>
     old === undefined
-      ? validateDeviceClaim(spec?.devices, 'spec.devices', options)
-      : immutable('spec', spec, old.spec),
+      ? validateDeviceClaim(claim.spec?.devices, 'spec.devices', options)
+      : unchanged('', claim, old, ['spec']),
   validateStatus: (claim, old) => validateClaimStatus(claim, old, requestNamesOf(claim.spec?.devices)),
   deletion: { answersWithObject: true },
   quota: resourceClaimQuota,

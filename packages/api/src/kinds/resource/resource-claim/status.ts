@@ -13,15 +13,7 @@ import type {
   ResourceClaim,
 } from '../../../generated/types.ts';
 import { semanticEqual } from '../../../helpers/semantic-equal.ts';
-import {
-  atMostBytes,
-  atMostItems,
-  dnsLabel,
-  type Errors,
-  immutable,
-  oneOf,
-  present,
-} from '../../shared/checks.ts';
+import { atMostBytes, atMostItems, dnsLabel, type Errors, oneOf, present } from '../../shared/checks.ts';
 import { validateConditions } from '../../shared/conditions.ts';
 import { validateNodeSelector } from '../../shared/pod-template/affinity.ts';
 import * as check from '../checks.ts';
@@ -64,8 +56,9 @@ export function* validateClaimStatus(
       'new entries may not be added while `deallocationRequested` or `deletionTimestamp` are set',
     );
   if (allocation === undefined) return;
-  if (old.allocation !== undefined) yield* immutable('status.allocation', allocation, old.allocation);
-  else yield* validateAllocation(allocation, 'status.allocation', names);
+  if (old.allocation === undefined) yield* validateAllocation(allocation, 'status.allocation', names);
+  else if (!semanticEqual(allocation, old.allocation))
+    yield invalid('status.allocation', undefined, 'field cannot be modified once set');
 }
 
 type DevicePlace = Pick<AllocatedDeviceStatus, 'driver' | 'pool' | 'device' | 'shareID'>;

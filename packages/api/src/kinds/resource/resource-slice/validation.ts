@@ -235,16 +235,23 @@ const SEMVER = new RegExp(
 
 function* validateAttribute(attribute: DeviceAttribute, path: string): Errors {
   const { string, strings, version, versions } = attribute;
-  const fields = Object.entries(attribute).filter(([, value]) => value !== undefined && value !== null);
   if (string !== undefined) yield* attributeText(string, `${path}.string`);
   if (version !== undefined) yield* attributeVersion(version, `${path}.version`);
-  for (const [name, value] of fields)
+  for (const [name, value] of Object.entries(attribute))
     if (Array.isArray(value) && value.length === 0)
       yield invalid(`${path}.${name}`, value, 'must not be empty if specified');
   yield* validateEach(strings, `${path}.strings`, attributeText);
   yield* validateEach(versions, `${path}.versions`, attributeVersion);
-  if (fields.length !== 1)
-    yield invalid(path, fields.length === 0 ? '' : attribute, 'exactly one value must be specified');
+  yield* exactlyOne(path, attribute, [
+    'int',
+    'bool',
+    'string',
+    'version',
+    'ints',
+    'bools',
+    'strings',
+    'versions',
+  ]);
 }
 
 function attributeText(text: string, path: string): Errors {
