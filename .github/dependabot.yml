@@ -15,8 +15,6 @@ updates:
       # The major version of Node.js is also in the launcher and the images, so it is changed by hand.
       - dependency-name: '@types/node'
         update-types: ['version-update:semver-major']
-      - dependency-name: 'node-*'
-        update-types: ['version-update:semver-major']
 
   - package-ecosystem: github-actions
     directory: /

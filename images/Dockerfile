@@ -1,4 +1,5 @@
 # The image for all of a lab's containers: the control plane components, and the nodes, which each run their own container engine.
+# It contains the files of the npm package. The build context is a checkout, or a copy of the installed package.
 # It uses only features of the classic builder, so that it works with docker build, BuildKit, and Compose v1 and v2.
 ARG NODE_BASE=node:26-trixie-slim
 
@@ -8,31 +9,32 @@ FROM ${NODE_BASE} AS context
 LABEL kubelab.image=context
 WORKDIR /kubelab
 COPY . ./
-RUN node images/require-node.cjs && node images/sort-context.ts /sorted
+RUN node images/require-node.cjs && mkdir /manifests /steps && if [ -f package-lock.json ]; then node images/sort-context.ts; fi
 
 # npm's settings may hold a token, so npm runs in stages that do not become part of the image.
 FROM ${NODE_BASE} AS npm
 LABEL kubelab.image=npm
 WORKDIR /kubelab
-COPY --from=context /sorted/manifests ./
-COPY --from=context /sorted/machine /machine
+COPY --from=context /manifests ./
+COPY --from=context /kubelab/.cache/machine /machine
 COPY --from=context /kubelab/images/npm-ci.sh /
 ENV NODE_EXTRA_CA_CERTS=/machine/authorities.pem npm_config_userconfig=/machine/npmrc
 
-# Optional dependencies are omitted, because the only one is Node.js, which the base image already has.
+# The bundle needs no libraries, but the edited sources that "kubelab restart" copies from a checkout do.
 FROM npm AS dependencies
 ARG NPM_CONFIG_REGISTRY
 ARG npm_config_registry
-RUN test -d node_modules || sh /npm-ci.sh --omit=dev --omit=optional
+RUN test ! -f package-lock.json || test -d node_modules || sh /npm-ci.sh --omit=dev --omit=optional
 
-# Builds the dashboard and the components' JavaScript bundles, unless the build context already contains them.
-FROM npm AS compiled
+# Builds the bundle and the dashboard, unless the build context already contains them, and collects the package's files.
+FROM npm AS package
 ARG NPM_CONFIG_REGISTRY
 ARG npm_config_registry
-COPY --from=context /sorted/steps /steps
+COPY --from=context /steps /steps
 RUN test ! -f /steps/compile || sh /npm-ci.sh --workspaces --include=dev
 COPY --from=context /kubelab ./
-RUN test ! -f /steps/compile || node images/compile.ts
+RUN test ! -f /steps/compile || node scripts/package/build.ts
+RUN node -e "for (const path of fs.globSync(require('./package.json').files)) fs.cpSync(path, '/package/' + path, { recursive: true })"
 
 FROM ${NODE_BASE}
 LABEL kubelab.image=lab
@@ -41,21 +43,16 @@ RUN sh /tmp/install-packages.sh
 ARG NODE_INIT
 COPY --from=context /kubelab/images/install-systemd.sh /tmp/
 RUN sh /tmp/install-systemd.sh
-COPY --from=context /sorted/machine/authorities.pem /tmp/
+COPY --from=context /kubelab/.cache/machine/authorities.pem /tmp/
 RUN cat /tmp/authorities.pem >>/etc/ssl/certs/ca-certificates.crt && rm /tmp/authorities.pem /tmp/install-*.sh
 COPY --from=context /kubelab/images/crictl.sh /usr/bin/crictl
 COPY --from=context /kubelab/images/ctr.sh /usr/local/bin/ctr
-RUN chmod 755 /usr/bin/crictl /usr/local/bin/ctr
+RUN chmod 755 /usr/bin/crictl /usr/local/bin/ctr && mkdir -p /opt && ln -s /kubelab /opt/kubelab
 
 WORKDIR /kubelab
 COPY --from=dependencies /kubelab ./
-COPY --from=context /kubelab/LICENSE /kubelab/NOTICE ./
-COPY --from=context /kubelab/proto ./proto
-COPY --from=context /kubelab/packages ./packages
-COPY --from=context /kubelab/images/warm.sh /kubelab/images/member.sh /kubelab/images/tools.sh ./images/
-COPY --from=compiled /kubelab/packages/dashboard/dist ./packages/dashboard/dist
-COPY --from=compiled /kubelab/.cache/members/image ./.cache/members/current
-# Node's cache of compiled code, for the libraries that are not bundled.
+COPY --from=package /package ./
+# Node's cache of compiled code, for edited sources.
 ENV NODE_COMPILE_CACHE=/kubelab/.cache
 # One malloc arena for all threads saves memory, because glibc holds on to freed memory in each arena.
 ENV MALLOC_ARENA_MAX=1

@@ -1,44 +1,62 @@
-import { readFile, rm, writeFile } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+/**
+ * Builds the container image for kubelab's components: `npm run images`, or `dist/build-image.js` in the
+ * installed package. It uses this machine's proxies, certificate authorities and npm registry. If the
+ * container engine cannot pull the Node.js image, a base image is built locally.
+ */
+import { cp, mkdir, mkdtempDisposable, readFile, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { errorMessage, ifMissing } from '@kubelab/component-base/errors';
 import { composeImage } from '../packages/lab/src/compose/file.ts';
 import { PUBLIC_BASE } from '../packages/lab/src/drivers/docker/image.ts';
+import { privateAuthorities } from '../packages/lab/src/folder/authorities.ts';
 import { takeTurn } from '../packages/lab/src/lock.ts';
-import { tryRun } from '../packages/lab/src/run.ts';
+import { CHECKOUT, ROOT } from '../packages/lab/src/main-file.ts';
+import { run, tryRun } from '../packages/lab/src/run.ts';
 import { baseImage } from './base.ts';
-import { compile } from './compile.ts';
 import { buildImage } from './docker-build.ts';
 import { writeMachineSettings } from './npm-settings.ts';
 
-/**
- * `npm run images` builds the container image for kubelab's components. It uses this machine's proxies,
- * certificate authorities and npm registry. If the container engine cannot pull the Node.js image, a base
- * image is built locally and recorded in `.env` for Compose.
- */
-const ROOT = resolve(import.meta.dirname, '..');
 const ENV_FILE = join(ROOT, '.env');
 const OWN_BASE_LINE = /^NODE_BASE=kubelab-base:/;
-const [image = composeImage()] = process.argv.slice(2);
 const tell = (line: string) => process.stdout.write(`${line}\n`);
+const warn = (error: unknown) => process.stderr.write(`${errorMessage(error)}\n`);
 
-try {
+export async function main([image = composeImage()]: readonly string[]): Promise<void> {
+  try {
+    await (CHECKOUT === undefined ? fromPackage(image) : fromCheckout(image));
+  } catch (error) {
+    warn(error);
+    process.exitCode = 1;
+  }
+}
+
+async function fromCheckout(image: string): Promise<void> {
   // Two builds from one checkout would replace each other's files in the build context.
   await using _turn = await takeTurn(join(ROOT, '.cache/image-build'), () =>
     tell('waiting for another build'),
   );
-  // These failures are not fatal, because the Docker build compiles whatever is missing.
-  for (const failure of await compile()) process.stderr.write(`${failure}\n`);
+  // A failure is not fatal, because the Docker build compiles whatever is missing.
+  await run([process.execPath, join(ROOT, 'scripts/package/build.ts')]).catch(warn);
   const npmUrls = await writeMachineSettings();
-  const base = await chooseBase();
+  await build(ROOT, image, await chooseBase(), npmUrls);
+}
+
+/** The build context is a copy of the package, which may be read-only, with the machine's certificates. */
+async function fromPackage(image: string): Promise<void> {
+  await using context = await mkdtempDisposable(join(tmpdir(), 'kubelab-image-'));
+  await cp(ROOT, context.path, { recursive: true });
+  await mkdir(join(context.path, '.cache/machine'), { recursive: true });
+  await writeFile(join(context.path, '.cache/machine/authorities.pem'), privateAuthorities().join(''));
+  await build(context.path, image, process.env['NODE_BASE'] || (await baseImage(tell)), []);
+}
+
+async function build(context: string, image: string, base: string, npmUrls: string[]): Promise<void> {
   tell(`building ${image} on ${base}; the first time this takes a few minutes`);
-  const isBuilt = await buildImage(ROOT, { dockerfile: 'images/Dockerfile', image, base, npmUrls });
-  if (isBuilt) {
+  if (await buildImage(context, { dockerfile: 'images/Dockerfile', image, base, npmUrls })) {
     tell(`${image} built on ${base}`);
     await removeSuperseded(base);
   } else process.exitCode = 1;
-} catch (error) {
-  process.stderr.write(`${errorMessage(error)}\n`);
-  process.exitCode = 1;
 }
 
 /**
@@ -72,3 +90,5 @@ async function removeSuperseded(base: string): Promise<void> {
   for (const name of bases?.split('\n') ?? [])
     if (name !== '' && name !== base) await tryRun(['docker', 'rmi', name]);
 }
+
+if (import.meta.main) await main(process.argv.slice(2));

@@ -100,8 +100,7 @@ export async function copyMachineFiles(folder: string): Promise<void> {
   await cp('/etc/ssl/certs/ca-certificates.crt', join(folder, 'etc/ssl/certs/ca-certificates.crt')).catch(
     ifMissing,
   );
-  // An installed package has no lock file. In that case, the dependencies are copied later, when the image is
-  // built.
+  // An installed package has no lock file, and no sources that would need the dependencies.
   if (existsSync(LOCK_FILE)) await copyPackages(join(folder, 'kubelab'));
 }
 
@@ -132,16 +131,11 @@ interface LockFile {
   >;
 }
 
-/** Copies the production dependencies of the lock file, except Node.js itself. */
+/** Copies the production dependencies of the lock file. */
 async function copyPackages(target: string): Promise<void> {
   const lock = JSON.parse(await readFile(LOCK_FILE, 'utf8')) as LockFile;
   for (const [path, { dev, link, resolved }] of Object.entries(lock.packages)) {
-    if (
-      !path.startsWith('node_modules/') ||
-      dev === true ||
-      /^node-(bin-)?(linux|darwin)-/.test(basename(path))
-    )
-      continue;
+    if (!path.startsWith('node_modules/') || dev === true) continue;
     const to = join(target, path);
     await mkdir(dirname(to), { recursive: true });
     if (link === true) await symlink(join('../'.repeat(path.split('/').length - 1), resolved ?? ''), to);

@@ -10,6 +10,7 @@ import { buildCommand } from './docker-build.ts';
 import { npmrcForBuild } from './npm-settings.ts';
 
 const ROOT = resolve(import.meta.dirname, '..');
+const DOCKERFILE = readFileSync(join(ROOT, 'images/Dockerfile'), 'utf8');
 
 suite('the base image', () => {
   const fails = (reason: string) => () => Promise.reject(new Error(reason));
@@ -40,20 +41,12 @@ suite('the base image', () => {
     await assert.rejects(chosen({ platform: 'darwin', copy: works }), /pull rate limit.*\n.*docker login/);
   });
 
-  test('both Dockerfiles set NODE_BASE to the public image', () => {
-    for (const file of ['Dockerfile', 'Dockerfile.package'])
-      assert.ok(
-        readFileSync(join(ROOT, 'images', file), 'utf8').includes(`NODE_BASE=${PUBLIC_BASE}\n`),
-        file,
-      );
+  test('the Dockerfile sets NODE_BASE to the public image', () => {
+    assert.ok(DOCKERFILE.includes(`NODE_BASE=${PUBLIC_BASE}\n`));
   });
 
-  test('the first step of both Dockerfiles rejects a base image with an older Node.js', () => {
-    for (const file of ['Dockerfile', 'Dockerfile.package'])
-      assert.match(
-        /^RUN .*/m.exec(readFileSync(join(ROOT, 'images', file), 'utf8'))?.[0] ?? '',
-        /^RUN node \S+require-node.cjs &&/,
-      );
+  test('the first step of the Dockerfile rejects a base image with an older Node.js', () => {
+    assert.match(/^RUN .*/m.exec(DOCKERFILE)?.[0] ?? '', /^RUN node \S+require-node.cjs &&/);
 
     const runOn = (major: number) => {
       const script = `Object.defineProperty(process.versions, 'node', { value: '${major}.1.0' });

@@ -7,21 +7,15 @@ mkdir -p /.image || exit
 (cd /.image && list -type d | xargs -0 mkdir -p && list ! -type d | xargs -0 touch) || exit
 
 # See scripts/package/loader.ts. A lab works without the cache, so no failure from here on stops the build.
-root=${0%/images/warm.sh}
-if [ -f "$root/.cache/members/current/loader.js" ]; then bundles=$root/.cache/members/current cache=$root/.cache/members/current
-elif [ -f "$root/dist/loader.js" ]; then bundles=$root/dist cache=$NODE_COMPILE_CACHE
-else exit 0
-fi
-
-run() { timeout 120 sh "$root/images/member.sh" "$@" >/dev/null 2>&1; }
+run() { timeout 120 sh /kubelab/images/member.sh "$@" >/dev/null 2>&1; }
 export KUBELAB_HOME=/tmp/warm/home KUBELAB_CLAIMS=/tmp/warm/claims TMPDIR=/tmp/warm
-mkdir -p "$TMPDIR" "$cache"
+mkdir -p "$TMPDIR" /kubelab/.cache
 
 # A hollow lab runs most of the code that a lab with containers needs for its start.
 run kubelab up --driver hollow --nodes 1 --apiservers 1 || echo "The code cache is incomplete, so labs start more slowly."
 run kubelab down
 for name in node node-helpers images compose-init; do run "$name" --help; done
-node "$bundles/precompile.js"
+node /kubelab/dist/precompile.js
 
-for folder in "$cache"/code-*/; do touch "$folder/final"; done
+for folder in /kubelab/dist/code-*/; do touch "$folder/final"; done
 rm -rf "$TMPDIR"

@@ -1,10 +1,11 @@
-/** Checks which Node.js an installed kubelab runs on. Each Node.js is a script that prints its own path. */
+/** Checks which Node.js kubelab runs on. Each Node.js is a script that prints its own path. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import {
   copyFileSync,
   mkdirSync,
   mkdtempDisposableSync,
+  readlinkSync,
   realpathSync,
   symlinkSync,
   writeFileSync,
@@ -58,4 +59,34 @@ test('without a supported Node.js, the launcher names the required version, and 
   assert.equal(status, 1);
   assert.match(stderr, /26 or later is required \(found v24.21.0\).*sudo env "PATH=\$PATH"/s);
   assert.match(launch({}).stderr, /\(found none\); see \S+\n$/);
+});
+
+test('a checkout remembers its Node.js until that is too old, and the library still uses its own', () => {
+  using folder = mkdtempDisposableSync(join(realpathSync(tmpdir()), 'kubelab test-'));
+  const at = (name: string) => join(folder.path, name);
+  const write = (name: string, text: string) => {
+    mkdirSync(dirname(at(name)), { recursive: true });
+    writeFileSync(at(name), text, { mode: 0o755 });
+  };
+  const install = (place: string, version: string) =>
+    write(
+      `${place}/node`,
+      `#!/bin/sh\ncase $1 in --version) echo ${version} ;; *.cjs) echo "$0" ;; *) echo ${place} ;; esac`,
+    );
+  const start = (place: string, env = {}) =>
+    spawnSync(at('kubelab'), { env: { PATH: `${at(place)}:/usr/bin:/bin`, ...env }, encoding: 'utf8' })
+      .stdout;
+  for (const name of ['package-lock.json', 'node_modules/.kubelab-lock', 'node_modules/.bin/tsc'])
+    write(name, '');
+  copyFileSync(COMMAND, at('kubelab'));
+  install('first', 'v26.1.0');
+  install('second', 'v26.2.0');
+
+  assert.deepEqual([start('first'), start('second')], ['first\n', 'first\n']);
+  assert.equal(start('first', { KUBELAB_NODEJS: at('second/node') }), 'second\n');
+  assert.equal(readlinkSync(at('node_modules/.bin/node')), at('first/node'));
+
+  install('first', 'v24.21.0');
+  assert.equal(start('second'), 'second\n');
+  assert.equal(readlinkSync(at('node_modules/.bin/node')), at('second/node'));
 });

@@ -1,22 +1,18 @@
+/**
+ * Bundles the sources and their libraries into CommonJS modules in the folder `shared`. Each program gets a
+ * short entry file, which starts it through `loader.ts`. A checkout, the package and the image all run this
+ * bundle, so it does not depend on its location: see `places.ts`.
+ */
 import { rm, writeFile } from 'node:fs/promises';
-import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { basename, dirname, join, relative, resolve } from 'node:path';
 import { build, type InputOptions, type Plugin } from 'rolldown';
-import { COMPONENTS, sourceOf } from '../../packages/lab/src/self.ts';
+import { ROOT } from '../../packages/lab/src/main-file.ts';
+import { COMPONENTS, nodeFlags, sourceOf } from '../../packages/lab/src/self.ts';
 import { descriptionsAsFiles } from './descriptions.ts';
+import { libraries } from './libraries.ts';
 import { FEWER_FILES, SMALL_TEXT, TREESHAKE, tablesAsFiles } from './quick-start.ts';
 
-/**
- * Bundles the sources into CommonJS modules in the folder `shared`. Each program gets a short entry file,
- * which starts it through `loader.ts`.
- */
-const ROOT = resolve(import.meta.dirname, '../..');
 const CLI = join(ROOT, 'packages/cli/src');
-const OWN = /^(@kubelab\/|raft-consensus$)/;
-/**
- * Modules that are never bundled: Node.js built-ins, packages that load files relative to their own location,
- * and optional native dependencies of other packages.
- */
-const NEVER_BUNDLED = /^(node:|dockerode$|bufferutil$|utf-8-validate$)/;
 /**
  * Matches a reference to the script of a worker thread or a helper process. Each such script must be bundled
  * as a separate file.
@@ -27,22 +23,11 @@ const WORKER = /new URL\('\.\/([\w-]+)\.ts', import\.meta\.url\)/g;
 const V8_FLAGS = 'loader:v8-flags';
 /** A bundled main file must not start its program, and CommonJS has no top-level `await`. */
 const STARTS_PROGRAM = /^if \(import\.meta\.main\) await .*$/gm;
-
-export interface BundleOptions {
-  /** The name of the command in help texts and hints. */
-  readonly command: string;
-  /** The folder with the entry files of child processes, relative to the bundle. */
-  readonly siblings: string;
-  /**
-   * Whether dependencies are bundled too, which avoids resolving hundreds of files. The published bundle
-   * contains only our code.
-   */
-  readonly withPackages: boolean;
-  /** A JavaScript expression for the folder of the code cache. The entry files evaluate it. */
-  readonly cacheFolder: string;
-}
+const LOADER = "require('./loader.js')";
+const MODULES = `${LOADER}.loaderOf(__dirname + '/shared', ${LOADER}.CACHE_FOLDER)`;
 
 const STRICT: InputOptions = {
+  cwd: ROOT,
   platform: 'node',
   treeshake: TREESHAKE,
   onLog: (level, log) => {
@@ -51,10 +36,10 @@ const STRICT: InputOptions = {
   },
 };
 
-export async function bundle(target: string, options: BundleOptions): Promise<void> {
+export async function bundle(target: string): Promise<void> {
   const programs: Record<string, string> = {
     kubelab: 'entry:kubelab',
-    'build-image': join(ROOT, 'images/build-installed.ts'),
+    'build-image': join(ROOT, 'images/build.ts'),
     ...Object.fromEntries(COMPONENTS.map((name) => [name, sourceOf(name)])),
   };
   await rm(target, { recursive: true, force: true });
@@ -62,8 +47,13 @@ export async function bundle(target: string, options: BundleOptions): Promise<vo
   const { output } = await build({
     ...STRICT,
     input: programs,
-    external: (id) => (options.withPackages ? NEVER_BUNDLED.test(id) : isPackage(id)),
-    plugins: [descriptionsAsFiles, replacedModules(options), places(target), tablesAsFiles],
+    plugins: [
+      descriptionsAsFiles,
+      replacedModules,
+      libraries(),
+      places('require("BASE/loader.js").ROOT_URL'),
+      tablesAsFiles,
+    ],
     preserveEntrySignatures: 'allow-extension',
     output: {
       ...SMALL_TEXT,
@@ -76,8 +66,8 @@ export async function bundle(target: string, options: BundleOptions): Promise<vo
       entryFileNames: 'shared/[name]-[hash].js',
       chunkFileNames: 'shared/[name]-[hash].js',
       paths: { [V8_FLAGS]: '../loader.js' },
-      // Only a checkout has the sources that the maps refer to.
-      sourcemap: options.withPackages && 'hidden',
+      sourcemap: 'hidden',
+      sourcemapPathTransform: (source, map) => relative(ROOT, resolve(dirname(map), source)),
       sourcemapExcludeSources: true,
     },
   });
@@ -88,84 +78,59 @@ export async function bundle(target: string, options: BundleOptions): Promise<vo
   });
 
   await writeFile(join(target, 'package.json'), '{ "type": "commonjs" }\n');
-  await writeFile(join(target, 'precompile.js'), `${loaderFor(options)}.precompile();\n`);
+  await writeFile(join(target, 'precompile.js'), `${MODULES}.precompile();\n`);
   for (const file of output) {
-    if (file.type === 'chunk' && file.isEntry && Object.hasOwn(programs, file.name))
-      await writeFile(
-        join(target, `${file.name}.js`),
-        entryFile(file.name, basename(file.fileName), options),
-      );
+    if (file.type !== 'chunk' || !file.isEntry || !Object.hasOwn(programs, file.name)) continue;
+    await writeFile(join(target, `${file.name}.js`), entryFile(file.name, basename(file.fileName)));
+    // `images/member.sh` reads these.
+    await writeFile(join(target, `${file.name}.flags`), `${nodeFlags(file.name).join(' ')}\n`);
   }
 }
 
-/** Bundles the library into one ES module, which runs in the user's own process. */
+/** Bundles the library into one ES module in `dist`, which runs in the user's own process. */
 export async function bundleLibrary(file: string): Promise<void> {
   await build({
     ...STRICT,
     input: join(CLI, 'library/index.ts'),
-    external: isPackage,
-    plugins: [places(dirname(file))],
+    plugins: [places('new URL("../", import.meta.url)')],
     output: { ...SMALL_TEXT, file, format: 'esm' },
   });
 }
 
-function isPackage(id: string): boolean {
-  return !OWN.test(id) && !id.startsWith('.') && !id.startsWith('entry:') && !isAbsolute(id);
-}
-
 /** The `kubelab` command also imports an entry file, to run a component in its own process. */
-function entryFile(program: string, module: string, options: BundleOptions): string {
-  const source = options.withPackages && COMPONENTS.includes(program) && relative(ROOT, sourceOf(program));
-  const fromSources = `require('./loader.js').runFromSources(__dirname, '${program}', ${JSON.stringify(source)})`;
-  return `${source ? `if (require.main === module && ${fromSources}) return;\n` : ''}exports.main = ${loaderFor(options)}.load(${JSON.stringify(module)}).main;
-if (require.main === module) require('./loader.js').run(exports.main);
+function entryFile(program: string, module: string): string {
+  const source = COMPONENTS.includes(program) && relative(ROOT, sourceOf(program));
+  const fromSources = `${LOADER}.runFromSources(__dirname, '${program}', ${JSON.stringify(source)})`;
+  return `${source ? `if (require.main === module && ${fromSources}) return;\n` : ''}exports.main = ${MODULES}.load(${JSON.stringify(module)}).main;
+if (require.main === module) ${LOADER}.run(exports.main);
 `;
 }
 
-function loaderFor({ cacheFolder }: BundleOptions): string {
-  return `require('./loader.js').loaderOf(__dirname + '/shared', ${cacheFolder})`;
-}
-
 /** Provides the modules that differ from their sources in a bundle. */
-function replacedModules({ command, siblings }: BundleOptions): Plugin {
-  return {
-    name: 'replaced-modules',
-    resolveId(id) {
-      if (id === './v8-flags.ts') return { id: V8_FLAGS, external: true };
-      return id.startsWith('entry:') ? id : /\/main-file(\.ts)?$/.test(id) ? 'entry:main-file' : null;
-    },
-    load(id) {
-      if (id === 'entry:kubelab')
-        return `export { start as main } from ${JSON.stringify(join(CLI, 'main.ts'))};`;
-      if (id !== 'entry:main-file') return null;
-      return `import { fileURLToPath } from 'node:url';
-        // When the command is run through npx, its name is not on the shell's PATH.
-        const isByNpx = process.env.npm_command === 'exec' && process.env.npm_lifecycle_event === 'npx';
-        export const KUBELAB = isByNpx ? 'npx --no-install kubelab' : ${JSON.stringify(command)};
-        export const mainFile = (component) => fileURLToPath(new URL(\`BASE/${siblings}/\${component}.js\`, import.meta.url));
-        export const sourceFile = mainFile;`;
-    },
-  };
-}
+const replacedModules: Plugin = {
+  name: 'replaced-modules',
+  resolveId: (id) =>
+    id === './v8-flags.ts' ? { id: V8_FLAGS, external: true } : id === 'entry:kubelab' ? id : null,
+  load: (id) =>
+    id === 'entry:kubelab' ? `export { start as main } from ${JSON.stringify(join(CLI, 'main.ts'))};` : null,
+};
 
 /**
  * Rewrites `import.meta` so that each bundled module reports the location of its source file. Sources use it
- * to find other files (proto files, scripts, pages), which have the same paths in the package.
+ * to find other files (proto files, scripts, pages), which have the same paths in the package. `rootUrl` is
+ * the code that returns the root folder's URL.
  */
-function places(target: string): Plugin {
+function places(rootUrl: string): Plugin {
   return {
     name: 'places',
     transform(code, id) {
       if (!id.endsWith('.ts') || !code.includes('import.meta')) return null;
-      const place = relative(dirname(target), id);
-      // `META` stands for `import.meta.url` until the last step below, so that the earlier replacements do
-      // not rewrite it.
-      const at = (path: string) => `new URL(${JSON.stringify(path)}, META)`;
+      const at = (path: string) => `new URL(${JSON.stringify(relative(ROOT, path))}, __ROOT_URL__)`;
       const rewritten = code
         .replaceAll(STARTS_PROGRAM, '')
         .replaceAll(WORKER, (_, name: string) => {
           this.emitFile({ type: 'chunk', id: join(dirname(id), `${name}.ts`), fileName: `${name}.js` });
-          return at(`BASE/${name}.js`);
+          return `new URL('BASE/${name}.js', __OWN_URL__)`;
         })
         .replaceAll('import.meta.main', 'false')
         .replaceAll(
@@ -174,16 +139,18 @@ function places(target: string): Plugin {
         )
         .replaceAll(
           'import.meta.dirname',
-          `process.getBuiltinModule('node:url').fileURLToPath(${at(`BASE/../${dirname(place)}`)})`,
+          `process.getBuiltinModule('node:url').fileURLToPath(${at(dirname(id))})`,
         )
-        .replaceAll('import.meta.url', `${at(`BASE/../${place}`)}.href`)
-        .replaceAll('META', 'import.meta.url');
+        .replaceAll('import.meta.url', `${at(id)}.href`)
+        .replaceAll('__OWN_URL__', 'import.meta.url');
       // The replacements keep every line in its place, so the source map stays valid.
       return { code: rewritten, map: null };
     },
     // Shared chunks are in a subfolder of the output folder, so they reach it through `../`.
     renderChunk: (code, chunk) => ({
-      code: code.replaceAll('BASE/', chunk.fileName.includes('/') ? '../' : './'),
+      code: code
+        .replaceAll('__ROOT_URL__', rootUrl)
+        .replaceAll('BASE/', chunk.fileName.includes('/') ? '../' : './'),
       map: null,
     }),
   };

@@ -1,9 +1,9 @@
-// Prints the path of the Node.js that an installed kubelab runs on. That is the user's own, unless it comes
-// from a Linux distribution. Such a build loads further files, so it does not run in the toolbox image.
+// Prints the path of the Node.js that kubelab runs on. That is the user's own, unless it comes from a Linux
+// distribution. Such a build loads further files, so it does not run in the toolbox image.
 //
 // Node.js cannot be a dependency of the package. npm would link it into the project's node_modules/.bin, and
 // all scripts of that project would then run on it.
-const [cache, mode] = process.argv.slice(2);
+const [mode] = process.argv.slice(2);
 
 /**
  * Downloads the official build once. All but the toolbox works without it, so a failed download is not
@@ -13,6 +13,7 @@ function portableNode() {
   const { existsSync } = require('node:fs');
   const build = require('./node-builds.json')[`${process.platform}-${process.arch}`];
   if (build === undefined) return process.execPath;
+  const cache = `${process.env.XDG_CACHE_HOME || `${require('node:os').homedir()}/.cache`}/kubelab`;
   const folder = require('node:path').resolve(cache, build.spec);
   const path = `${folder}/node`;
   if (existsSync(path)) return path;

@@ -30,8 +30,8 @@ test("a distribution's Node.js is replaced by one download", () => {
   copyFileSync(join(import.meta.dirname, 'find-node.cjs'), at('find-node.cjs'));
   const findWith = (npm: string, ...flags: string[]) => {
     script('npm', npm);
-    const env = { PATH: `${folder.path}:${process.env.PATH}` };
-    const words = ['-r', './system.cjs', 'find-node.cjs', at('cache'), ...flags];
+    const env = { PATH: `${folder.path}:${process.env.PATH}`, XDG_CACHE_HOME: at('cache') };
+    const words = ['-r', './system.cjs', 'find-node.cjs', ...flags];
     return spawnSync(process.execPath, words, { cwd: folder.path, env, encoding: 'utf8' });
   };
 
@@ -39,10 +39,10 @@ test("a distribution's Node.js is replaced by one download", () => {
   writeFileSync(at('system.cjs'), `Object.defineProperties(process, ${JSON.stringify(shared)})`);
   assert.equal(findWith('cp node.tgz "$4"', '--no-download').stdout, process.execPath);
   assert.match(findWith('echo other >"$4/node.tgz"').stderr, /wrong checksum/);
-  assert.deepEqual(readdirSync(at('cache/node@26')), []);
+  assert.deepEqual(readdirSync(at('cache/kubelab/node@26')), []);
   assert.equal(findWith('cp node.tgz "$4"').stdout, process.execPath);
 
   rmSync(at('cache'), { recursive: true });
-  assert.equal(findWith('cp node.tgz "$4"').stdout, at('cache/node@26/node'));
-  assert.equal(findWith('exit 1').stdout, at('cache/node@26/node'));
+  assert.equal(findWith('cp node.tgz "$4"').stdout, at('cache/kubelab/node@26/node'));
+  assert.equal(findWith('exit 1').stdout, at('cache/kubelab/node@26/node'));
 });

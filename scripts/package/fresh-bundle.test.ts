@@ -5,9 +5,12 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
+import { SOURCES } from '../../packages/lab/src/drivers/bundle-members.ts';
 
 const FILES = [
+  'package.json',
   'package-lock.json',
+  'images/build.ts',
   'node_modules/.kubelab-lock',
   'packages/cli/package.json',
   'packages/cli/src/main.ts',
@@ -24,7 +27,9 @@ const CHANGES: Readonly<Record<string, (at: (path: string) => string) => void>> 
   'a file is replaced by an older one': (at) => fs.renameSync(at('older.ts'), at('packages/cli/src/main.ts')),
   'an edit that keeps the modification time': (at) => fs.utimesSync(at('scripts/package/bundle.ts'), 1, 1),
   'bundles are copied from another checkout': (at) =>
-    fs.writeFileSync(at('.cache/members/current/checked'), '/other\n'),
+    fs.writeFileSync(at('.cache/members/current/checked'), `/other\n${SOURCES.join(' ')}\n`),
+  'an update from a version that did not list the sources': (at) =>
+    fs.writeFileSync(at('.cache/members/current/checked'), `${at('')}\n`),
 };
 
 for (const [name, change] of Object.entries(CHANGES)) {
@@ -41,10 +46,10 @@ for (const [name, change] of Object.entries(CHANGES)) {
     // This fake Node.js only prints the file that it was asked to run.
     write(
       'node_modules/.bin/node',
-      '#!/bin/sh\nfor word; do case $word in */*) printf %s "${word##*/}" ;; esac; done',
+      '#!/bin/sh\nfor word; do case $word in --version) echo v26.0.0 ;; */*) printf %s "${word##*/}" ;; esac; done',
     );
     write('kubelab', fs.readFileSync(join(import.meta.dirname, '../../kubelab'), 'utf8'));
-    const checkedMs = write('.cache/members/current/checked', `${root}\n`);
+    const checkedMs = write('.cache/members/current/checked', `${root}\n${SOURCES.join(' ')}\n`);
     const started = (env = {}, ...words: string[]) =>
       execFileSync('sh', [at('kubelab'), ...words], {
         env: { PATH: process.env['PATH'], ...env },

@@ -148,5 +148,5 @@ test('a logged stack trace names the line of the source file', async (t) => {
   });
 
   const [, frame] = must(withSourceLines(bundle.run().said)).split('\n');
-  assert.equal(frame?.trim(), `at main (${source}:5:15)`);
+  assert.equal(frame?.trim(), 'at main (../controller.ts:5:15)');
 });

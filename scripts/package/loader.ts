@@ -16,6 +16,7 @@ import { CodeCache } from './code-cache.ts';
 /** The bundle uses the loader's copy of this module, so that the loader knows the flags that were changed. */
 export * from '../../packages/component-base/src/v8-flags.ts';
 export { runFromSources } from './from-sources.ts';
+export { CACHE_FOLDER, ROOT_URL } from './places.ts';
 
 /** How long after loading a file its code is saved, unless the process exits earlier. */
 const WARM_UP_MS = 10_000;

@@ -12,12 +12,7 @@ const [name = sourcesHash()] = process.argv.slice(2);
 await mkdir(BUNDLES, { recursive: true });
 const target = join(BUNDLES, name);
 const own = `${target}.${process.pid}`;
-await bundle(own, {
-  command: './kubelab',
-  siblings: '../current',
-  withPackages: true,
-  cacheFolder: '__dirname',
-});
+await bundle(own);
 // A `netns` node reads the cache in this folder, but cannot write to it.
 await import(pathToFileURL(join(own, 'precompile.js')).href);
 // The bundle's name is a hash of the sources, so fail if they changed during bundling.

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict';
-import { mkdir, readdir, writeFile } from 'node:fs/promises';
+import { mkdir, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { PageBuild } from '../../packages/dashboard/src/server/page-build.ts';
 import { bundleMembers } from '../../packages/lab/src/drivers/bundle-members.ts';
@@ -60,7 +60,7 @@ export async function makeHomeDisk(
   // Write a marker file so that `kubelab` uses the bundles from its first command on. Running from the
   // sources would take minutes.
   if (architecture === 'arm64')
-    await writeFile(at(`${CHECKOUT}/.cache/members/current/checked`), `${CHECKOUT}\n`);
+    await host('sed', '--in-place', `1c ${CHECKOUT}`, at(`${CHECKOUT}/.cache/members/current/checked`));
   await makeDisk(tree, disk, `root_owner=${owner}`);
 }
 
@@ -74,6 +74,8 @@ async function copyCheckout(at: Place, ...leftOut: readonly string[]): Promise<v
 
 async function addNativeFiles(at: Place): Promise<void> {
   await copyCheckout(at);
+  // The guest has no Node.js of its own.
+  await host('cp', '--remove-destination', process.execPath, at(`${CHECKOUT}/node_modules/.bin/node`));
   const busybox = findBusybox();
   assert.ok(busybox, 'no static busybox is installed');
   // The random bytes give each image a layer of its own.

@@ -56,8 +56,9 @@ suite('the node image', { skip, timeout: 1_800_000 }, () => {
     assert.match(await inImage(script), /is now \d+ /);
   });
 
-  test('the image credits the texts of kubectl explain', async () => {
+  test('the image credits the texts of kubectl explain and its libraries', async () => {
     assert.match(await inImage('cat /kubelab/NOTICE'), /kubectl explain/);
+    await inImage('test -s /kubelab/dist/licenses.txt -a -s /kubelab/packages/dashboard/dist/licenses.md');
   });
 
   for (const builder of ['BuildKit', 'the classic builder'])
@@ -115,7 +116,7 @@ suite('the node image', { skip, timeout: 1_800_000 }, () => {
     ];
     must('build', await execute('docker', words, { env: { DOCKER_BUILDKIT: '0' }, timeoutMs: 900_000 }));
     const script =
-      'ls packages/dashboard/dist/index.html .cache/members/current/node.js; sh /kubelab/images/member.sh lb --help';
+      'ls packages/dashboard/dist/index.html dist/node.js; sh /kubelab/images/member.sh lb --help';
     assert.match(await inImage(script, 'kubelab-test:classic'), /Usage: kubelab lb/);
   });
 

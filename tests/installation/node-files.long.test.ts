@@ -25,7 +25,7 @@ const skip =
   (await reserveEngine());
 
 /** A program that has changed since the release, and one that has not. */
-const [UPDATED, UNCHANGED] = ['/kubelab/packages/lab/src/drivers/docker/driver.ts', '/usr/bin/zcat'];
+const [UPDATED, UNCHANGED] = ['/kubelab/packages/lab/src/drivers/netns/init.sh', '/usr/bin/zcat'];
 
 /** Shell code for the `docker` wrapper below. */
 const KILL = 'kill -KILL $PPID';

@@ -1,67 +1,68 @@
 // needs: engine
-/**
- * Installs the package with pnpm and Yarn, and runs a container in a lab whose image is built from that
- * project.
- */
+/** Installs the package with each package manager, in a project and globally, and starts a lab from it. */
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
+import { tryNode } from '@kubelab/lab/netns';
 import { reserveEngine, startEngine } from '../support/engine.ts';
 import { ownName } from '../support/lab.ts';
 import { pack, runIn } from '../support/package.ts';
 
-/** The npm package of each package manager, and the arguments that docs/library.md says it needs. */
-const MANAGERS = {
-  pnpm: { source: 'pnpm', flags: [] },
-  yarn: { source: 'yarn@1', flags: ['--non-interactive', '--ignore-engines'] },
-};
+const MANAGERS = { pnpm: 'pnpm', yarn1: 'yarn@1', yarn4: '@yarnpkg/cli-dist@4' };
+const LOCAL = 'node_modules/.bin/kubelab';
 
-/** What `pnpm approve-builds` writes if the user denies all build scripts. Without it, `pnpm add` fails. */
-const DENIED_BUILDS = 'allowBuilds: {cpu-features: false, protobufjs: false, ssh2: false}\n';
+/** Shell commands, in which `$0` is the archive. `package.e2e.test.ts` covers a project that uses npm. */
+const INSTALLATIONS = [
+  { install: 'npm install -g --prefix global "$0"', command: 'global/bin/kubelab', driver: 'hollow' },
+  { install: 'pnpm add "$0"', command: LOCAL, driver: 'docker' },
+  // The package is in pnpm's store, and a `netns` node sees only some of the host's folders.
+  { install: 'pnpm add -g "$0"', command: 'kubelab', driver: 'netns' },
+  { install: 'yarn1 add "$0"', command: LOCAL, driver: 'hollow' },
+  {
+    install: 'yarn1 global add --prefix "$PWD/global" "$0"',
+    command: 'global/bin/kubelab',
+    driver: 'hollow',
+  },
+  // This version uses Plug'n'Play, and has no global installations.
+  { install: 'yarn4 add "kubelab@$0"', command: 'yarn4 kubelab', driver: 'hollow' },
+] as const;
 
-suite('projects that do not use npm', { skip: await reserveEngine() }, () => {
+const machine = await tryNode();
+const skips = { hollow: false, netns: !machine.ok && machine.why, docker: await reserveEngine() };
+
+suite('package managers', () => {
   let [top, archive] = ['', ''];
-  let stopEngine = () => Promise.resolve();
   before(async () => {
     top = await mkdtemp(join(tmpdir(), 'kubelab-managers-'));
     archive = await pack(top);
-    const sources = Object.values(MANAGERS).map(({ source }) => source);
-    await runIn(top, ['npm', 'install', '--global', '--prefix=tools', '--no-audit', ...sources]);
-    stopEngine = await startEngine();
+    await mkdir(join(top, 'bin'));
+    for (const [name, source] of Object.entries(MANAGERS)) {
+      await runIn(top, ['npm', 'install', '--global', `--prefix=${name}`, '--no-audit', source]);
+      await runIn(top, ['ln', '-s', `../${name}/bin/${name.replace(/\d/, '')}`, `bin/${name}`]);
+    }
   });
-  after(async () => {
-    await stopEngine();
-    await rm(top, { recursive: true, force: true });
-  });
+  after(() => rm(top, { recursive: true, force: true }));
 
-  for (const [manager, { flags }] of Object.entries(MANAGERS))
-    test(`a lab from a ${manager} project runs containers`, async (t) => {
-      const folder = join(top, manager);
+  for (const [index, { install, command, driver }] of INSTALLATIONS.entries())
+    test(`a ${driver} lab starts after ${install}`, { skip: skips[driver] }, async () => {
+      const folder = join(top, `project-${index}`);
       await mkdir(folder);
       await writeFile(join(folder, 'package.json'), '{"private": true}');
-      if (manager === 'pnpm') await writeFile(join(folder, 'pnpm-workspace.yaml'), DENIED_BUILDS);
-      const registry = (await runIn(folder, ['npm', 'config', 'get', 'registry'])).trim();
-      await runIn(folder, [
-        join(top, 'tools/bin', manager),
-        'add',
-        `--registry=${registry}`,
-        ...flags,
-        archive,
-      ]);
-      const kubelab = (verb: string, ...words: string[]) =>
-        runIn(folder, ['node_modules/.bin/kubelab', verb, '--name', ownName(manager), ...words]);
-      t.after(() => kubelab('down'));
-      await kubelab(
-        'up',
-        '--driver=docker',
-        '--nodes=1',
-        '--etcd=1',
-        '--apiservers=1',
-        '--timings=kubernetes',
-      );
+      // The global folders of pnpm and Yarn must not be the user's.
+      const settings = `export XDG_DATA_HOME="$PWD/data" YARN_GLOBAL_FOLDER="$PWD/yarn" PNPM_HOME="$PWD/pnpm"
+        export YARN_ENABLE_TELEMETRY=0 PATH="$PWD/../bin:$PWD/pnpm/bin:$PATH"`;
+      const shell = (script: string) => runIn(folder, ['sh', '-c', `${settings}\n${script}`, archive]);
+      const kubelab = (verb: string, words = '') =>
+        shell(`${command} ${verb} --name ${ownName('pm')} ${words}`);
+      await shell(install);
+
+      await using cleanup = new AsyncDisposableStack();
+      if (driver === 'docker') cleanup.defer(await startEngine());
+      cleanup.defer(async () => void (await kubelab('down')));
+      await kubelab('up', `--driver=${driver} --nodes=1 --etcd=1 --apiservers=1 --timings=kubernetes`);
       await kubelab('demo');
-      assert.match(await kubelab('shell', 'node-1', '--', 'docker', 'ps'), /k8s_.* Up | Up .*k8s_/);
+      assert.match(await kubelab('kubectl', 'get pods -n kubelab-demo'), /front-\S+ +1\/1 +Running/);
     });
 });

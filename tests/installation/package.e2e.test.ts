@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
@@ -20,8 +20,7 @@ suite('the installed package', { timeout: 600_000 }, () => {
 
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'kubelab-package-'));
-    // kubelab does not need its dependencies' install scripts. `release:check` installs with them.
-    await install(folder, await pack(folder), '--ignore-scripts');
+    await install(folder, await pack(folder), '--offline');
   });
   after(() => rm(folder, { recursive: true, force: true }));
 
@@ -56,9 +55,17 @@ suite('the installed package', { timeout: 600_000 }, () => {
     await checkDescriptions(async (path) => JSON.stringify(await admin.raw('get', path)));
   });
 
-  test('the packages that supply the texts of kubectl explain are not installed', () => {
-    for (const name of ['kubernetes-models', '@kubernetes/client-node'])
-      assert.equal(existsSync(join(folder, 'node_modules', name)), false, name);
+  test("the package installs no other package, runs no script, and has its libraries' licences", async () => {
+    const read = (file: string) => readFile(join(folder, file), 'utf8');
+    const lock = await read('package-lock.json');
+    const { packages } = JSON.parse(lock) as { packages: object };
+    assert.deepEqual(Object.keys(packages), ['', 'node_modules/kubelab']);
+    assert.doesNotMatch(lock, /hasInstallScript/);
+
+    const licences = await read('node_modules/kubelab/dist/licenses.txt');
+    for (const name of ['dockerode', 're2js', 'yaml'])
+      assert.match(licences, new RegExp(`^${name} \\d`, 'm'));
+    assert.ok(existsSync(join(folder, 'node_modules/kubelab/dist/index.d.mts')));
   });
 
   test('the installed kubelab command runs the components, and shows the name "kubelab" in help and completions', async () => {

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { reserveEngine, startEngine } from '../support/engine.ts';
-import { installedKubectls, ROOT, TestLab } from '../support/lab.ts';
+import { execute, installedKubectls, must, ROOT, TestLab } from '../support/lab.ts';
 import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
 import { findBusybox, TEST_IMAGE, writeTestImage } from '../support/test-image.ts';
 
@@ -128,6 +128,10 @@ function volumeTests(driverName: 'netns' | 'docker') {
   });
 
   test('a CSI driver provides block devices, expands mounted volumes and reports their usage', async () => {
+    // The image has the libraries that the driver needs, but not the sources.
+    const copy = 'cd "$0" && tar -c packages | ./kubelab shell node-1 --name "$1" -- tar -x -C /kubelab';
+    if (isContainer)
+      must(copy, await execute('sh', ['-c', copy, ROOT, lab.name], { env: { KUBELAB_HOME: lab.home } }));
     const driver = spawn(
       join(ROOT, 'kubelab'),
       [

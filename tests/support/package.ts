@@ -1,6 +1,5 @@
 /** Packs the checkout, and installs the package into a project outside it, as a user would. */
 import { mkdir, writeFile } from 'node:fs/promises';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { MACHINE_PATH } from './clone.ts';
 import { removeLabsIfKilled } from './if-killed.ts';
@@ -44,9 +43,6 @@ export async function install(folder: string, source: string, ...flags: string[]
   removeLabsIfKilled(join(folder, 'home'));
   await writeFile(join(folder, 'package.json'), '{"private": true, "type": "module"}');
   await runIn(folder, [
-    // With the project's empty cache, node-gyp would download the Node.js headers for every installation.
-    'env',
-    `XDG_CACHE_HOME=${process.env.XDG_CACHE_HOME ?? join(homedir(), '.cache')}`,
     'npm',
     'install',
     '--save-dev',

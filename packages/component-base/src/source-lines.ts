@@ -1,6 +1,5 @@
 import { readFileSync } from 'node:fs';
 import { SourceMap, type SourceMapPayload, type SourceOrigin } from 'node:module';
-import { dirname, resolve } from 'node:path';
 import { attempt } from './errors.ts';
 
 /** A place in a file of the bundles, as a stack trace shows it. */
@@ -23,14 +22,13 @@ export function withSourceLines(stack: string | undefined): string | undefined {
     if (!maps.has(file)) maps.set(file, readSourceMap(file));
     const origin: Partial<SourceOrigin> = maps.get(file)?.findOrigin(Number(line), Number(column)) ?? {};
     const { fileName, lineNumber, columnNumber } = origin;
-    const shown =
-      fileName === undefined ? place : `${resolve(dirname(file), fileName)}:${lineNumber}:${columnNumber}`;
+    const shown = fileName === undefined ? place : `${fileName}:${lineNumber}:${columnNumber}`;
     if (known.size < KNOWN_MAX) known.set(place, shown);
     return shown;
   });
 }
 
 function readSourceMap(file: string): SourceMap | undefined {
-  // Without a source map, as in the published package, the trace keeps the bundle's lines.
+  // Without a source map, the trace keeps the bundle's lines.
   return attempt(() => new SourceMap(JSON.parse(readFileSync(`${file}.map`, 'utf8')) as SourceMapPayload));
 }

@@ -1,4 +1,3 @@
-import { dirname } from 'node:path';
 import { mainFile, sourceFile } from './main-file.ts';
 
 /**
@@ -33,15 +32,17 @@ const MAINS: Readonly<Record<string, string>> = {
 /** Components that can be run as commands with upstream's flags. */
 export const COMPONENTS = Object.keys(MAINS);
 
+const ONE_COMPILER = '--v8-pool-size=1';
+
 /**
  * Node.js flags that keep heaps small, because a lab runs two dozen processes on one machine. They shrink
  * V8's young generation and release memory early, without slowing a lab noticeably. They also give V8 one
- * compiler thread instead of four, as `./kubelab` does. `images/member.sh` has the same flags.
+ * compiler thread instead of four, as `./kubelab` does.
  *
  * Avoid adding more V8 flags. Most of them stop Node from using the precompiled code of its built-in modules,
  * which delays the start of each process by 50 ms.
  */
-const NODE_OPTIONS = ['--max-semi-space-size=1', '--no-parallel-scavenge', '--v8-pool-size=1'];
+const NODE_OPTIONS = ['--max-semi-space-size=1', '--no-parallel-scavenge', ONE_COMPILER];
 
 // Disable V8's background threads for etcd. They run at the lowest priority, so on a busy machine etcd would
 // have to wait for them, and their pending work would fill memory.
@@ -53,14 +54,15 @@ const OWN_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   // full collection until the server has started. During startup, V8 would see a high allocation rate, and
   // let 30 MB of garbage accumulate before the next collection.
   apiserver: ['--max-semi-space-size=4', '--initial-old-space-size=28'],
-  // A light lab's supervisor runs the API server. It does without the second flag, which delays the start.
+  // These two run a light lab's API server. They do without the second flag, which delays the start.
   'light-supervisor': ['--max-semi-space-size=4'],
+  'shared-process': ['--max-semi-space-size=4'],
   'etcd-lite': ETCD_OPTIONS,
   // Stored values count towards V8's memory limit. By default, V8 would run a full collection after every few
   // megabytes of new values.
   'large-etcd': [...ETCD_OPTIONS, '--heap-growing-percent=100'],
   // A larger young generation, because many nodes may be busy at once.
-  'shared-process': ['--max-semi-space-size=16'],
+  'busy-shared-process': ['--max-semi-space-size=16'],
   // Limit heap growth, because a large lab has several of these processes. By default, V8 lets a heap grow to
   // four times its live size before it collects garbage.
   'large-shared-process': ['--max-semi-space-size=4', '--heap-growing-percent=50'],
@@ -68,6 +70,18 @@ const OWN_OPTIONS: Readonly<Record<string, readonly string[]>> = {
   // on collecting garbage.
   'large-control-plane': ['--max-semi-space-size=16', '--heap-growing-percent=150'],
 };
+
+/** Returns the Node.js flags of a component, or of a key of `OWN_OPTIONS`. */
+export function nodeFlags(sizedAs: string): string[] {
+  // Commands exit soon, so they keep V8's default heap.
+  return sizedAs === 'kubelab' ? [ONE_COMPILER] : [...NODE_OPTIONS, ...(OWN_OPTIONS[sizedAs] ?? [])];
+}
+
+/** Returns the variables that the launcher or the image has set for Node.js, to pass them to a script. */
+export function nodeVariables(): Record<string, string | undefined> {
+  const { NODE_COMPILE_CACHE, MALLOC_ARENA_MAX, MALLOC_MMAP_THRESHOLD_ } = process.env;
+  return { NODE_COMPILE_CACHE, MALLOC_ARENA_MAX, MALLOC_MMAP_THRESHOLD_ };
+}
 
 export interface ProcessWords {
   readonly command: string;
@@ -82,16 +96,8 @@ export function kubelabCommand(words: readonly string[], sizedAs = words[0] ?? '
   const [component = '', ...rest] = words;
   return {
     command: process.execPath,
-    args: [...NODE_OPTIONS, ...(OWN_OPTIONS[sizedAs] ?? []), mainFile(component, mainOf(component)), ...rest],
+    args: [...nodeFlags(sizedAs), mainFile(component, mainOf(component)), ...rest],
   };
-}
-
-/**
- * Returns the folder that contains a program and everything it imports: a checkout, or the folder that a
- * package was installed into.
- */
-export function programFolder(path: string): string {
-  return /^(.+?)\/(?:node_modules|packages|\.cache)\//.exec(path)?.[1] ?? dirname(path);
 }
 
 function mainOf(component: string): string {

@@ -7,7 +7,7 @@ import { dirname, join } from 'node:path';
 import { splitList } from '@kubelab/component-base/ip';
 import { shellQuote } from '@kubelab/component-base/shell-quote';
 import { ADDON_PROGRAMS } from '@kubelab/lab/plan';
-import { kubelabCommand, programFolder } from '@kubelab/lab/self';
+import { kubelabCommand, nodeVariables, ROOT } from '@kubelab/lab/self';
 import { imageMountsFile, type NodeAddresses } from './children.ts';
 import { writeFiles } from './files.ts';
 import type { NodeFlags } from './flags.ts';
@@ -30,14 +30,11 @@ const SYSTEM_PATHS = [
 ];
 
 export async function writeAddonPrograms(flags: NodeFlags, { nodeIp }: NodeAddresses): Promise<void> {
-  const { PATH, NODE_COMPILE_CACHE, MALLOC_ARENA_MAX, MALLOC_MMAP_THRESHOLD_ } = process.env;
   // These settings have no field in kubeadm's ConfigMap. The node enforces NetworkPolicies, so that they
   // outlast a broken kube-proxy.
   const variables = {
-    PATH,
-    NODE_COMPILE_CACHE,
-    MALLOC_ARENA_MAX,
-    MALLOC_MMAP_THRESHOLD_,
+    PATH: process.env['PATH'],
+    ...nodeVariables(),
     KUBELAB_KUBE_PROXY_NODE_IP: nodeIp,
     KUBELAB_KUBE_PROXY_BIND_ADDRESS: splitList(nodeIp)[0],
     KUBELAB_KUBE_PROXY_SERVICE_CLUSTER_IP_RANGE: flags['service-cluster-ip-range'],
@@ -54,7 +51,7 @@ export async function writeAddonPrograms(flags: NodeFlags, { nodeIp }: NodeAddre
     await writeFiles('/', {
       [launcher]: `#!/bin/sh\n${exports.join('')}KUBELAB_PROCESS_NAME=${name} exec ${[command, ...args].map(shellQuote).join(' ')} "$@"\n`,
     });
-    const shared = [...SYSTEM_PATHS.filter(existsSync), programFolder(args.at(-1) ?? ''), command];
+    const shared = [...SYSTEM_PATHS.filter(existsSync), ROOT, command];
     mounts[image] = { ...Object.fromEntries(shared.map((each) => [each, each])), [path]: launcher };
   }
   // A node with systemd is a container, so its programs come from kubelab's image. Other nodes may be using

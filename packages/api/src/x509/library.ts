@@ -15,11 +15,9 @@ let library: typeof Library | undefined;
  */
 export function x509Library(): typeof Library {
   if (library !== undefined) return library;
-  const require = createRequire(import.meta.url);
   // The library needs this `Reflect` polyfill at load time.
-  // oxlint-disable-next-line import/no-unassigned-import
-  require('reflect-metadata');
-  library = require('@peculiar/x509') as typeof Library;
+  createRequire(import.meta.url)('reflect-metadata');
+  library = createRequire(import.meta.url)('@peculiar/x509') as typeof Library;
   return library;
 }
 

@@ -6,14 +6,12 @@ import { errorMessage, UsageError } from '@kubelab/component-base';
 import { replaceFile } from '@kubelab/component-base/durable-files';
 import { shellQuote } from '@kubelab/component-base/shell-quote';
 import { bundleMembers, findProgram } from '@kubelab/lab/processes';
-import { kubelabCommand } from '@kubelab/lab/self';
+import { kubelabCommand, nodeVariables } from '@kubelab/lab/self';
 import { defineCommand, toggle } from '../command.ts';
 import { keptKubectl } from '../kubectl/provide.ts';
 import { userCache } from '../user-folders.ts';
 
 const NODES_MAX = 100;
-/** The variables that `./kubelab` sets for Node. */
-const VARIABLES = ['NODE_COMPILE_CACHE', 'MALLOC_ARENA_MAX', 'MALLOC_MMAP_THRESHOLD_'];
 
 export const envtest = defineCommand({
   usage: 'envtest [--controllers [--nodes <count>]]',
@@ -50,10 +48,9 @@ function memberScript(words: readonly string[]): string {
   return [
     '# envtest searches the help before each start for flags that kubelab does not need. No Node is started for that.',
     `[ "$*" != --help ] || { echo ${shellQuote(help)}; exit; }`,
-    ...VARIABLES.flatMap((name) => {
-      const value = process.env[name];
-      return value === undefined ? [] : `[ -n "$${name}" ] || export ${name}=${shellQuote(value)}`;
-    }),
+    ...Object.entries(nodeVariables()).flatMap(([name, value]) =>
+      value === undefined ? [] : `[ -n "$${name}" ] || export ${name}=${shellQuote(value)}`,
+    ),
     `exec ${[command, ...args].map(shellQuote).join(' ')} "$@"`,
   ].join('\n');
 }

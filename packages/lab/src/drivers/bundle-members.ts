@@ -1,26 +1,23 @@
+/** Keeps a checkout's bundle up to date with its sources. */
 import { execFile } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, globSync, readFileSync } from 'node:fs';
 import { readlink, rename, rm, utimes, writeFile } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { promisify, stripVTControlCharacters } from 'node:util';
 import { lastError } from '../core/last-error.ts';
+import { BUNDLE, BUNDLER, BUNDLES, CHECKOUT, DIST, ROOT } from '../main-file.ts';
 
 /** The image build loads this file before any package is installed, so it cannot import the shared helper. */
 const harmless = (_reason: string) => () => undefined;
 
-/**
- * The root of the source checkout. It does not exist in a published package, which ships with prebuilt
- * bundles.
- */
-const CHECKOUT = resolve(import.meta.dirname, '../../../..');
-const BUNDLER = join(CHECKOUT, 'scripts/package/members.ts');
-const BUNDLES = join(CHECKOUT, '.cache/members');
-/** The source files of the bundles. The `kubelab` script checks the same paths for changes. */
-const SOURCES = [
-  'packages/*/src/**/*.{ts,json}',
+/** The sources of the bundle. The launcher gets this list from the file `checked`. */
+export const SOURCES = [
+  'packages/*/src',
   'packages/*/package.json',
-  'scripts/package/*.ts',
+  'scripts/package',
+  'images/*.ts',
+  'package.json',
   'package-lock.json',
 ];
 /** Some file systems round file timestamps down by up to this much. */
@@ -31,25 +28,25 @@ const FILE_TIME_MS = 2000;
  * build.
  */
 export async function bundleMembers(): Promise<void> {
-  if (process.env['KUBELAB_SOURCES'] !== undefined || !existsSync(BUNDLER)) return;
+  if (process.env['KUBELAB_SOURCES'] !== undefined || CHECKOUT === undefined) return;
   // If this process runs from the bundle, the `kubelab` script has already checked the bundles, or marked
   // them as edited.
-  if (process.argv[1] === join(BUNDLES, 'current/kubelab.js')) return;
+  if (process.argv[1] === join(BUNDLE, 'kubelab.js')) return;
   const before = new Date(Date.now() - FILE_TIME_MS);
   const hash = sourcesHash();
-  if (((await readlink(join(BUNDLES, 'current')).catch(harmless('the bundles are rebuilt'))) ?? '') !== hash)
+  if (((await readlink(BUNDLE).catch(harmless('the bundles are rebuilt'))) ?? '') !== hash)
     await runBundler(hash);
   await markChecked(hash, before).catch(harmless('without the marker, kubelab runs from source'));
 }
 
 /**
- * Writes a marker file next to the bundles. It contains the checkout's path, and its timestamp records when
- * the bundles were last known to be up to date.
+ * Writes a marker file next to the bundles. It contains the checkout's path and the list of sources, and its
+ * timestamp records when the bundles were last known to be up to date.
  */
 async function markChecked(hash: string, time: Date): Promise<void> {
   await rm(join(BUNDLES, hash, 'edited'), { force: true });
   const own = join(BUNDLES, `checked.${process.pid}`);
-  await writeFile(own, `${CHECKOUT}\n`);
+  await writeFile(own, `${ROOT}\n${SOURCES.join(' ')}\n`);
   await utimes(own, time, time);
   try {
     await rename(own, join(BUNDLES, hash, 'checked'));
@@ -78,13 +75,20 @@ async function runBundler(hash: string): Promise<void> {
 
 /** Makes every process that is started from the current bundles load the sources instead. */
 export async function markEdited(): Promise<void> {
-  await writeFile(join(BUNDLES, 'current/edited'), '').catch(harmless('there are no bundles, or no edits'));
+  await writeFile(join(BUNDLE, 'edited'), '').catch(harmless('there are no bundles, or no edits'));
 }
 
 /** Returns the hash of the current sources, which is also the name of their bundle folder. */
 export function sourcesHash(): string {
   const hash = createHash('sha256');
-  const files = globSync(SOURCES, { cwd: CHECKOUT }).filter((file) => !file.endsWith('.test.ts'));
-  for (const file of files.toSorted()) hash.update(`${file}\0`).update(readFileSync(join(CHECKOUT, file)));
+  const patterns = SOURCES.map((path) => (path.includes('.') ? path : `${path}/**/*.{ts,json}`));
+  const files = globSync(patterns, { cwd: ROOT }).filter((file) => !file.endsWith('.test.ts'));
+  for (const file of files.toSorted()) hash.update(`${file}\0`).update(readFileSync(join(ROOT, file)));
   return hash.digest('hex').slice(0, 16);
+}
+
+/** Reports whether the checkout's `dist` was built from the current sources. */
+export function isDistCurrent(): boolean {
+  const name = join(DIST, 'name');
+  return existsSync(name) && readFileSync(name, 'utf8') === sourcesHash();
 }

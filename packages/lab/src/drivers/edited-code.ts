@@ -5,16 +5,9 @@
  */
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { rm, writeFile } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { ifMissing } from '@kubelab/component-base/errors';
-
-/** The root of the source checkout, or undefined in an installed package and in the image. */
-export const CHECKOUT = [resolve(import.meta.dirname, '../../../..')].find((root) =>
-  existsSync(join(root, 'scripts/package/members.ts')),
-);
-
-/** The current bundles, relative to the checkout and to `/kubelab` in the image. */
-export const CURRENT = '.cache/members/current';
+import { BUNDLE, CHECKOUT } from '../main-file.ts';
 
 /** Asks one program to open its inspector when it starts. */
 export interface DebugRequest {
@@ -31,7 +24,7 @@ export interface DebugRequest {
 /** Passes a request to the processes that run from the checkout's bundles, or withdraws it. */
 export async function setDebugRequest(request: DebugRequest | undefined): Promise<void> {
   if (CHECKOUT === undefined) return;
-  const file = join(CHECKOUT, CURRENT, 'debug.json');
+  const file = join(BUNDLE, 'debug.json');
   if (request === undefined) await rm(file).catch(ifMissing);
   else await writeFile(file, JSON.stringify(request));
 }
@@ -41,9 +34,8 @@ export async function setDebugRequest(request: DebugRequest | undefined): Promis
  */
 export function codeVersion(): string {
   if (CHECKOUT === undefined) return '';
-  const current = join(CHECKOUT, CURRENT);
   const times = ['edited', 'debug.json'].map(
-    (name) => statSync(join(current, name), { throwIfNoEntry: false })?.mtimeMs,
+    (name) => statSync(join(BUNDLE, name), { throwIfNoEntry: false })?.mtimeMs,
   );
-  return [existsSync(current) && realpathSync(current), ...times].join();
+  return [existsSync(BUNDLE) && realpathSync(BUNDLE), ...times].join();
 }

@@ -50,7 +50,7 @@ function commandOf(lab: DriverLab, member: MemberPlan, otherProcess?: string): P
   const shared = { process: otherProcess ?? process, words, ...files };
   const command = kubelabCommand(
     ['shared-process', `--name=${shared.process}`],
-    isLarge ? 'large-shared-process' : undefined,
+    isLarge ? 'large-shared-process' : 'busy-shared-process',
   );
   return { ...command, logFile: folder.log(process), shared };
 }

@@ -2,7 +2,8 @@
 export { canConnect } from '../connect.ts';
 export { bundleMembers } from '../drivers/bundle-members.ts';
 export { NODE_PID_FILE } from '../drivers/driver.ts';
-export { CHECKOUT, codeVersion, type DebugRequest } from '../drivers/edited-code.ts';
+export { codeVersion, type DebugRequest } from '../drivers/edited-code.ts';
+export { CHECKOUT } from '../main-file.ts';
 export { processSpec } from '../drivers/process-spec.ts';
 export { findNatTool } from '../iptables.ts';
 export { missingControllers } from '../processes/cgroups.ts';

@@ -8,7 +8,7 @@ import { ownInterfaces } from '@kubelab/component-base/own-network';
 import { type EngineSettings, kubeadmKubeconfig } from '@kubelab/lab/folder';
 import { type FlagValues, KUBELET_KUBECONFIG } from '@kubelab/lab/plan';
 import { run, runHere } from '@kubelab/lab/processes';
-import { kubelabCommand } from '@kubelab/lab/self';
+import { kubelabCommand, nodeVariables } from '@kubelab/lab/self';
 import { mountCniFolders, STANDARD_CNI } from '../cni-folders.ts';
 import { bridgeFiles, CLIENT_FILES, configureContainerd, type NodeSupport } from '../containerd.ts';
 import { type Files, writeFiles } from '../files.ts';
@@ -32,16 +32,10 @@ export async function setUpSystemd(
     throw new Error('systemd needs cgroup v2, or cgroup v1 with the name=systemd hierarchy, on the host');
   await keepOnVolume(data);
   await installSshKeys(flags['config-dir']);
-  const { PATH, NODE_COMPILE_CACHE, MALLOC_ARENA_MAX, MALLOC_MMAP_THRESHOLD_ } = process.env;
+  const { PATH } = process.env;
   // Pass the snapshotter as an environment variable, because the kubelet imports images with ctr, and ctr
   // does not read containerd's configuration.
-  const variables = {
-    PATH,
-    NODE_COMPILE_CACHE,
-    MALLOC_ARENA_MAX,
-    MALLOC_MMAP_THRESHOLD_,
-    CONTAINERD_SNAPSHOTTER: support.snapshotter,
-  };
+  const variables = { PATH, ...nodeVariables(), CONTAINERD_SNAPSHOTTER: support.snapshotter };
   const { lo } = networkInterfaces();
   await writeFiles('/', {
     ...sshAddressFiles(Object.values({ lo, ...ownInterfaces().own }).flatMap((list) => list ?? [])),

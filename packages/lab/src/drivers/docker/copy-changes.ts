@@ -21,6 +21,7 @@ import { LABELS, runHelper } from './objects.ts';
 /** The compile caches belong to the old image's code, and the engine mounts the others. */
 const NEVER_COPIED = [
   '/kubelab/.cache',
+  '/kubelab/dist',
   '/opt/kubelab/.cache',
   '/run',
   '/etc/hostname',

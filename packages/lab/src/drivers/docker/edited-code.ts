@@ -4,10 +4,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
+import { CHECKOUT } from '../../main-file.ts';
 import { run } from '../../run.ts';
 import { sourcesHash } from '../bundle-members.ts';
 import type { DriverLab } from '../driver.ts';
-import { CHECKOUT, CURRENT, type DebugRequest } from '../edited-code.ts';
+import type { DebugRequest } from '../edited-code.ts';
 import { docker } from './engine.ts';
 
 /** The copy goes into the cache folder, which is not carried over when a node's container is replaced. */
@@ -26,7 +27,7 @@ export function hasEditedCode(lab: DriverLab, id: string): boolean {
  */
 export async function copyEditedCode(lab: DriverLab, id: string, debug?: DebugRequest): Promise<void> {
   if (CHECKOUT === undefined) return;
-  const bundles = `${id}:/kubelab/${CURRENT}`;
+  const bundles = `${id}:/kubelab/dist`;
   if (debug === undefined && !hasEditedCode(lab, id)) {
     if ((await docker('cp', `${bundles}/name`, '-')).includes(sourcesHash())) return;
   }
@@ -38,7 +39,7 @@ export async function copyEditedCode(lab: DriverLab, id: string, debug?: DebugRe
   const scratch = await mkdtemp(join(tmpdir(), 'kubelab-edited-'));
   try {
     for (const [name, text] of Object.entries({
-      edited: '../..',
+      edited: '.cache',
       'debug.json': JSON.stringify(debug ?? null),
     })) {
       await writeFile(join(scratch, name), text);

@@ -1,24 +1,27 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createHash } from 'node:crypto';
 import { readdir } from 'node:fs/promises';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { expecting } from '@kubelab/component-base/errors';
+import { CHECKOUT, ROOT } from '../../main-file.ts';
 import { failingWith } from '../../run.ts';
 import { docker, NO_SUCH_OBJECT, tryDocker } from './engine.ts';
 
-const ROOT = resolve(import.meta.dirname, '../../../../..');
 const REPOSITORY = 'kubelab';
-/** The base image of the members' image. Both Dockerfiles also reference it. */
+/** The base image of the members' image. The Dockerfile also references it. */
 export const PUBLIC_BASE = 'node:26-trixie-slim';
-/** Only a source checkout has a lock file. An installed package has bundles instead. */
-const IS_CHECKOUT = existsSync(join(ROOT, 'package-lock.json'));
+/** What `dist` and the dashboard are built from. A package has the hashes of those sources instead. */
+const BUILT_FROM =
+  CHECKOUT === undefined
+    ? ['dist/name', 'packages/dashboard/dist/sources.sha256']
+    : ['scripts/package', 'package-lock.json'];
 /** The sources of the image. Any change to them results in a new tag. */
-const SOURCES = ['packages', 'proto', 'images', 'package.json', IS_CHECKOUT ? 'package-lock.json' : 'dist'];
-const BUILD = IS_CHECKOUT ? 'images/build.ts' : 'dist/build-image.js';
+const SOURCES = ['packages', 'proto', 'images', 'package.json', ...BUILT_FROM];
+const BUILD = CHECKOUT === undefined ? 'dist/build-image.js' : 'images/build.ts';
 /** Files that `.dockerignore` leaves out of the image. */
 const LEFT_OUT = /\.test\.ts$|\.md$/;
 /** The tag of an image that was built for a lab. */
@@ -27,11 +30,6 @@ const BUILT_TAG = /^kubelab:[0-9a-f]{12}(-systemd)?$/;
 export const SYSTEMD_SUFFIX = '-systemd';
 const NAME_FORMAT = '{{.Repository}}:{{.Tag}}';
 const LINES_SHOWN = 30;
-
-/** Two paths inside the image: the folder that holds kubelab and its dependencies, and the start script. */
-export const IMAGE_PROGRAM = IS_CHECKOUT
-  ? { folder: '/kubelab', start: '/kubelab/images/member.sh' }
-  : { folder: '/opt/kubelab', start: '/opt/kubelab/node_modules/kubelab/images/member.sh' };
 
 /**
  * Caches the build of each image variant. One build per process is enough, because all its labs run from the

@@ -9,10 +9,15 @@ import type { MemberKind, MemberPlan } from '../../core/plan.ts';
 import type { DriverLab, StartOptions } from '../driver.ts';
 import { podFiles } from '../pod-files.ts';
 import { NodeConfig, placePodFiles, SYSTEM_FOLDERS } from '../static-pods.ts';
-import { HOSTED_PATHS } from './containers.ts';
+import { HOSTED_PATHS, MEMBER } from './containers.ts';
 import { docker, NOT_RUNNING } from './engine.ts';
-import { IMAGE_PROGRAM } from './image.ts';
 import { NODE_MANIFESTS } from './kept-folders.ts';
+
+/**
+ * kubelab keeps a manifest that the user has edited. If the package of 0.8.0 or earlier generated it, it
+ * mounts the image's link `/opt/kubelab` instead of `/kubelab`.
+ */
+const START = '[ -f "$0" ] && exec /bin/sh "$0" "$@"; exec /bin/sh "/opt$0" "$@"';
 
 export async function placeManifest(
   lab: DriverLab,
@@ -21,10 +26,10 @@ export async function placeManifest(
 ): Promise<void> {
   const files = await podFiles(lab, member, {
     paths: { config: HOSTED_PATHS.config(member.name), data: HOSTED_PATHS.data },
-    folders: [...SYSTEM_FOLDERS, IMAGE_PROGRAM.folder],
+    folders: [...SYSTEM_FOLDERS, '/kubelab'],
     node: '/usr/local/bin/node',
-    variables: { NODE_COMPILE_CACHE: `${IMAGE_PROGRAM.folder}/.cache`, MALLOC_ARENA_MAX: '1' },
-    command: (words) => ['/bin/sh', IMAGE_PROGRAM.start, ...words],
+    variables: { MALLOC_ARENA_MAX: '1' },
+    command: (words) => ['/bin/sh', '-c', START, MEMBER, ...words],
   });
   await placePodFiles(lab, member, files, options);
 }

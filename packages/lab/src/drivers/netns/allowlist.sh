@@ -123,10 +123,8 @@ must cd ..
 layers=
 for path in $program_folders $package_databases ${XTABLES_LIBDIR:-}; do allow "$path"; done
 
-# kubelab is either installed in a node_modules folder, or runs from a checkout, which also has the user's
-# other files.
+# A checkout also has the user's other files.
 own_code=$(readlink -f "$scripts/../../../../..")
-case $own_code in */node_modules/*) allow "${own_code%%/node_modules/*}/node_modules" ;; esac
 for part in packages node_modules proto dist package.json; do allow "$own_code/$part"; done
 [ ! -d "$KUBELAB_BUNDLES" ] || { copy_links "$KUBELAB_BUNDLES"; add_folder "$real"; }
 

@@ -114,11 +114,11 @@ suite('the files of a netns node', { skip }, () => {
     assert.equal(seen, 'lab\na\n');
   });
 
-  test('a node of an installed kubelab sees its dependencies, but not the project around them', () => {
+  test('a node of an installed kubelab sees kubelab, but not the project around them', () => {
     const seen = onMachine(`
       mkdir -p "$user/node_modules/dependency" && mv "$checkout" "$user/node_modules"
       script=$user/node_modules/\${script#"$user"} node a 'ls "$user" "$user/node_modules"' | grep -v : | xargs`);
-    assert.equal(seen, 'node_modules dependency kubelab\n');
+    assert.equal(seen, 'node_modules kubelab\n');
   });
 
   test("in a lab for lessons, a node sees only the listed files of the host's /etc", () => {

@@ -3,10 +3,11 @@
  * this machine.
  */
 import { readdir, readFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { expecting } from '@kubelab/component-base/errors';
-import { memberCommand } from '../../core/member-command.ts';
 import type { MemberPlan } from '../../core/plan.ts';
-import { kubelabCommand, programFolder } from '../../self.ts';
+import { ROOT } from '../../main-file.ts';
+import { kubelabCommand } from '../../self.ts';
 import type { DriverLab, MemberStatus } from '../driver.ts';
 import { podFiles } from '../pod-files.ts';
 import { type OnNode, placePodFiles, SYSTEM_FOLDERS } from '../static-pods.ts';
@@ -16,10 +17,10 @@ import { type OnNode, placePodFiles, SYSTEM_FOLDERS } from '../static-pods.ts';
  * down.
  */
 export async function placeManifest(lab: DriverLab, member: MemberPlan, onNode?: OnNode): Promise<void> {
-  const { folder, plan } = lab;
+  const { folder } = lab;
   const paths = { config: folder.config(member.name), data: folder.data(member.name) };
-  const { command, args } = kubelabCommand(memberCommand(plan, member, paths));
-  const programs = [command, ...args.filter((word) => /^\/.*\.[jt]s$/.test(word))].map(programFolder);
+  const command = process.execPath;
+  const programs = [dirname(command), ROOT];
   const isWithin = (path: string, folders: readonly string[]) =>
     folders.some((folder) => path.startsWith(`${folder}/`));
   const own = programs.filter((path) => !isWithin(path, [...SYSTEM_FOLDERS, ...programs]));
