@@ -1,8 +1,9 @@
+import { readFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { createSecureContext } from 'node:tls';
 import { AS_KUBECONFIG, readConfigFile } from '@kubelab/api/config-file';
-import { realClock } from '@kubelab/component-base';
+import { attempt, realClock } from '@kubelab/component-base';
 import { credentialOfProgram, type ExecConfig, type ExecCredential, tokenOfFile } from './fresh-token.ts';
 import type { ClientConfig } from './types.ts';
 
@@ -76,6 +77,8 @@ export async function loadKubeconfig(file: string, options: KubeconfigOptions): 
   };
   const folder = path.dirname(file);
   const ca = await dataOrFile(cluster['certificate-authority-data'], cluster['certificate-authority']);
+  const caFile =
+    cluster['certificate-authority-data'] === undefined ? cluster['certificate-authority'] : undefined;
   const execCluster = {
     server: servers[0],
     'tls-server-name': cluster['tls-server-name'],
@@ -113,6 +116,7 @@ export async function loadKubeconfig(file: string, options: KubeconfigOptions): 
   return {
     servers,
     ca,
+    ...(ca && caFile !== undefined && { currentCa: caOfFile(path.resolve(folder, caFile), ca) }),
     ...(await readIdentity(first)),
     ...(canRotate && { freshCertificate }),
     ...(onUnauthorized && { onUnauthorized }),
@@ -121,6 +125,17 @@ export async function loadKubeconfig(file: string, options: KubeconfigOptions): 
     ...(headers === undefined ? {} : { headers }),
     serverName: cluster['tls-server-name'],
     userAgent: options.userAgent,
+  };
+}
+
+/** Rereads a CA file, and keeps the last certificates while the file is missing or being replaced. */
+function caOfFile(file: string, first: Buffer): () => Buffer {
+  let ca = first;
+  return () => {
+    // A failed read is safe, because the connection is then verified with the last certificates.
+    const read = attempt(() => readFileSync(file));
+    if (read?.includes('-----END CERTIFICATE-----') === true && !read.equals(ca)) ca = read;
+    return ca;
   };
 }
 
@@ -142,12 +157,14 @@ export async function inClusterConfig(
       'unable to load in-cluster configuration, KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT must be defined',
     );
   const freshToken = tokenOfFile(`${SERVICE_ACCOUNT}/token`, realClock);
+  const ca = await readFile(`${SERVICE_ACCOUNT}/ca.crt`);
   return {
     servers: [`https://${host.includes(':') ? `[${host}]` : host}:${port}`],
     token: await freshToken(),
     freshToken,
     onUnauthorized: freshToken.expire,
-    ca: await readFile(`${SERVICE_ACCOUNT}/ca.crt`),
+    ca,
+    currentCa: caOfFile(`${SERVICE_ACCOUNT}/ca.crt`, ca),
     userAgent,
   };
 }

@@ -279,6 +279,8 @@ export interface ClientConfig {
    */
   readonly awaitsServer?: boolean | undefined;
   readonly ca?: string | Uint8Array | undefined;
+  /** Returns the CA for a new connection, if it comes from a file. The result only changes with the file. */
+  readonly currentCa?: (() => Buffer) | undefined;
   readonly cert?: string | Uint8Array | undefined;
   readonly key?: string | Uint8Array | undefined;
   readonly token?: string | undefined;

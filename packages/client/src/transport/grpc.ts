@@ -1,3 +1,4 @@
+import { oncePer } from '@kubelab/component-base';
 import { isRpcError, StatusCode, UnsentError } from '@kubelab/rpc';
 import { type KubeApiClient, kubeApiClient, type KubeWatchCall } from '@kubelab/rpc/client';
 import type { WatchResponse } from '@kubelab/rpc/kube-api';
@@ -25,10 +26,14 @@ export function grpcTransport(
   config: ClientConfig,
   { dial, connections }: GrpcDeps = {},
 ): Transport {
-  const { ca, cert, key, serverName, token } = config;
+  const { ca, currentCa, cert, key, serverName, token } = config;
   const identity = cert === undefined || key === undefined ? {} : { cert, key };
+  const common = { ...identity, ...(serverName === undefined ? {} : { serverName }) };
+  const trusting = oncePer((current: Buffer) => ({ ...common, ca: current }));
   const tls =
-    ca === undefined ? undefined : { ca, ...identity, ...(serverName === undefined ? {} : { serverName }) };
+    ca === undefined
+      ? undefined
+      : { ...common, ca, ...(currentCa && { current: () => trusting(currentCa()) }) };
   const authorizationNow = async () => {
     const fresh = config.freshToken === undefined ? token : await config.freshToken();
     return fresh === undefined ? undefined : `Bearer ${fresh}`;

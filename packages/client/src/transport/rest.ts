@@ -27,6 +27,34 @@ interface Sent extends Partial<Pick<CallRequest, 'body' | 'contentType' | 'trace
   readonly token: string | undefined;
 }
 
+/** Creates an agent whose new connections trust the CA as it is at that time. */
+function tlsAgent({ ca, currentCa, cert, key, serverName }: ClientConfig): https.Agent {
+  const contextOf = (trusted: ClientConfig['ca']) =>
+    createSecureContext({
+      ca: trusted as string,
+      cert: cert as string,
+      key: key as string,
+      minVersion: 'TLSv1.2',
+    });
+  // Without a shared context, the certificates and the key would be parsed again for each connection.
+  let [trusted, secureContext] = [ca, contextOf(ca)];
+
+  const agent = new https.Agent({
+    keepAlive: true,
+    keepAliveMsecs: TCP_KEEPALIVE_MS,
+    scheduling: 'lifo',
+    lookup: lookupOnce,
+    ...verifyingName(serverName),
+  });
+  const connect = agent.createConnection.bind(agent);
+  agent.createConnection = (options, callback) => {
+    const current = currentCa?.() ?? ca;
+    if (current !== trusted) [trusted, secureContext] = [current, contextOf(current)];
+    return connect(Object.assign({ secureContext }, options), callback);
+  };
+  return agent;
+}
+
 /**
  * Creates a REST transport that works with any Kubernetes API server. It uses persistent HTTP/1.1
  * connections: one for each watch, and a few for other calls.
@@ -36,20 +64,7 @@ export function restTransport(server: string, config: ClientConfig): Transport {
   const isTls = url.protocol === 'https:';
   const basePath = url.pathname.replace(/\/$/, '');
   const agent = isTls
-    ? new https.Agent({
-        keepAlive: true,
-        keepAliveMsecs: TCP_KEEPALIVE_MS,
-        scheduling: 'lifo',
-        lookup: lookupOnce,
-        // Without a shared context, the certificates and the key would be parsed again for each connection.
-        secureContext: createSecureContext({
-          ca: config.ca as string,
-          cert: config.cert as string,
-          key: config.key as string,
-          minVersion: 'TLSv1.2',
-        }),
-        ...verifyingName(config.serverName),
-      })
+    ? tlsAgent(config)
     : new http.Agent({ keepAlive: true, keepAliveMsecs: TCP_KEEPALIVE_MS, scheduling: 'lifo' });
 
   return { call, watch, close: () => agent.destroy() };
