@@ -30,7 +30,7 @@ export type StatusReason =
   | 'AlreadyExists'
   | 'Expired'
   | 'ServerTimeout'
-  | 'StoreReadError';
+  | 'StorageReadError';
 
 /** `v1.Status`: the body of every error and of some successful responses. */
 export interface Status {

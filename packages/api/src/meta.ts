@@ -26,6 +26,7 @@ export interface KubeList<T> {
     resourceVersion: string;
     continue?: string | undefined;
     remainingItemCount?: number | undefined;
+    shardInfo?: { selector: string } | undefined;
   };
 }
 

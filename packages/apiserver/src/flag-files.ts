@@ -31,6 +31,8 @@ export interface FollowedFile {
   readonly what: string;
   /** The content that is currently in use. Defaults to the file's content. */
   readonly text?: string;
+  /** Reads the content, if `path` is not a single file. */
+  readonly read?: () => Promise<string>;
   /** Applies new content. Throws if it is invalid. */
   readonly apply: (text: string) => Promise<void> | void;
 }
@@ -40,7 +42,7 @@ export interface FollowedFile {
  * users out.
  */
 export function followFile(
-  { path, what, text, apply }: FollowedFile,
+  { path, what, text, apply, read = async () => decodeText(await readFile(path), path) }: FollowedFile,
   { clock, log, signal }: Context<unknown>,
 ): void {
   let seen = text ?? readText(path);
@@ -48,16 +50,14 @@ export function followFile(
   const follow = async (): Promise<void> => {
     for (;;) {
       await clock.sleep(RELOAD_EVERY_MS, signal);
-      const next = await readFile(path)
-        .then((bytes) => decodeText(bytes, path))
-        .catch((error: unknown) => {
-          if (!isUnreadable)
-            log.error(`cannot read the ${what}, keeping the previous one`, {
-              path,
-              err: errorMessage(error),
-            });
-          return undefined;
-        });
+      const next = await read().catch((error: unknown) => {
+        if (!isUnreadable)
+          log.error(`cannot read the ${what}, keeping the previous one`, {
+            path,
+            err: errorMessage(error),
+          });
+        return undefined;
+      });
       isUnreadable = next === undefined;
       if (next === undefined || next === seen) continue;
       seen = next;

@@ -22,6 +22,8 @@ import {
   type Random,
   reportInternalError,
 } from '@kubelab/component-base';
+import type { FeatureGates } from '@kubelab/component-base/feature-gates';
+import { acceptedClauses } from '@kubelab/component-base/media-type';
 import type { Aggregator } from './aggregation/aggregator.ts';
 import type { Audit, AuditedResponse, AuditRecord } from './audit/audit.ts';
 import { hasImpersonationHeaders, type Impersonation } from './authn/impersonation.ts';
@@ -33,7 +35,7 @@ import {
   accessRequestOf,
   forbiddenError,
 } from './contracts/authorizer.ts';
-import { acceptedClauses, acceptedTypes, type Negotiated, negotiate } from './core/media-type.ts';
+import { acceptedTypes, type Negotiated, negotiate } from './core/media-type.ts';
 import { removedReleaseOf, removedVersionHint } from './core/removed-versions.ts';
 import { isLongRunning, type RequestInfo, requestInfo } from './core/request-info.ts';
 import type { User } from './core/user.ts';
@@ -48,6 +50,7 @@ import type { Handler } from './registry/dispatch.ts';
 import type { ApiRequest, ApiResponse, BodyResponse, Outcome } from './request/messages.ts';
 import { TimeLimit } from './request/time-limit.ts';
 import { errorBody } from './respond/body.ts';
+import { shouldCompress } from './respond/compression.ts';
 import { respond } from './respond/outcome.ts';
 import { prettyIfWanted } from './respond/pretty.ts';
 import { asProtobuf } from './respond/protobuf.ts';
@@ -77,6 +80,7 @@ export interface PipelineDeps {
   /** Forwards requests for the API groups that an APIService assigns to another server. */
   readonly aggregator: Aggregator;
   readonly metrics: RequestMetrics;
+  readonly features: FeatureGates;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Logger;
@@ -102,6 +106,7 @@ interface RequestState {
   record?: AuditRecord | undefined;
   /** Undefined if API Priority and Fairness has not admitted the request. */
   seat?: Seat;
+  isAnonymous?: boolean;
 }
 
 export class Pipeline {
@@ -278,6 +283,7 @@ export class Pipeline {
     const authenticated = await limiter.runWithoutSeat(undefined, () =>
       authenticator.authenticate(request, warnings, annotations),
     );
+    state.isAnonymous = authenticated.name === 'system:anonymous';
 
     state.record = this.#startAuditRecord(request, info, authenticated, state);
     for (const [key, value] of annotations ?? []) state.record?.annotations.set(key, value);
@@ -377,7 +383,12 @@ export class Pipeline {
       ...state.seat?.headers,
       ...response.headers,
     };
-    return { ...prettyIfWanted(request, response), headers };
+    const { features } = this.#deps;
+    const isCompressed = shouldCompress(request, response, features);
+    // One HTTP/2 connection can start requests very cheaply, so only known users may keep theirs.
+    const isUnknown = state.isAnonymous ?? response.code === 401;
+    const endsSession = isUnknown && features.enabled('UnauthenticatedHTTP2DOSMitigation');
+    return { ...prettyIfWanted(request, response), headers, isCompressed, endsSession };
   }
 
   #initialState(request: ApiRequest): RequestState {

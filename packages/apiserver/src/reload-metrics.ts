@@ -1,12 +1,12 @@
 import { hostname } from 'node:os';
-import type { Metric } from '@kubelab/component-base';
+import type { Labels, Metric } from '@kubelab/component-base';
 import type { Context } from './context.ts';
 import { hashOf, serverIdHash } from './core/server-id.ts';
 
 export interface ReloadFamilies {
-  readonly reloads: Metric<'counter', 'apiserver_id_hash' | 'status'>;
-  readonly last: Metric<'gauge', 'apiserver_id_hash' | 'status'>;
-  readonly info: Metric<'gauge', 'apiserver_id_hash' | 'hash'>;
+  readonly reloads: Metric<'counter'>;
+  readonly last: Metric<'gauge'>;
+  readonly info: Metric<'gauge'>;
 }
 
 /**
@@ -15,10 +15,11 @@ export interface ReloadFamilies {
 export class ReloadMetrics {
   readonly #families: ReloadFamilies;
   readonly #context: Context<unknown>;
-  readonly #id = { apiserver_id_hash: serverIdHash(hostname()) };
+  readonly #id: Labels;
   #hash: string;
 
-  constructor(families: ReloadFamilies, text: string, context: Context<unknown>) {
+  constructor(families: ReloadFamilies, text: string, context: Context<unknown>, labels: Labels = {}) {
+    this.#id = { ...labels, apiserver_id_hash: serverIdHash(hostname()) };
     this.#families = families;
     this.#context = context;
     this.#hash = hashOf(text);

@@ -12,6 +12,7 @@ import { ClusterRoleBinding } from '@kubelab/api';
 import { type Clock, type Logger, Metrics, must, type Random } from '@kubelab/component-base';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { admitConnection } from './admission/connection.ts';
+import { Manifests } from './admission/manifests.ts';
 import { AdmissionMetrics } from './admission/metrics.ts';
 import { admissionPlugins } from './admission/plugins.ts';
 import { policyTypeChecking } from './admission/policies/type-check.ts';
@@ -25,6 +26,7 @@ import { escalationGuard } from './authz/escalation.ts';
 import { type Authorities, wantedAuthentication } from './bootstrap/authentication.ts';
 import { wantedBasics, wantedNamespace, wantedServiceCidr } from './bootstrap/basics.ts';
 import { ensureAll } from './bootstrap/ensure.ts';
+import { identityLease } from './bootstrap/identity-lease.ts';
 import { advertiseAddress, MasterService } from './bootstrap/kubernetes-service.ts';
 import { wantedPolicy } from './bootstrap/policy.ts';
 import { retryWhileEtcdIsSlow } from './bootstrap/retry.ts';
@@ -41,7 +43,7 @@ import { ServerState } from './non-resource/health-checks.ts';
 import { nonResourceRoutes } from './non-resource/routes.ts';
 import { traceRoute } from './non-resource/trace.ts';
 import { PARTS } from './optional/parts.ts';
-import { type DialService, ServiceAgent } from './outbound/service-agent.ts';
+import { type DialService, type PickEndpoint, ServiceAgent } from './outbound/service-agent.ts';
 import { WebhookClient } from './outbound/webhook-client.ts';
 import { Pipeline } from './pipeline.ts';
 import { podDialer } from './proxy/dial-pod.ts';
@@ -100,19 +102,29 @@ export function createParts(config: Configuration, deps: ApiServerDeps) {
   // 3. Connections into the cluster: to kubelets, and through them to Services.
   const kubelets = new KubeletClient(flags);
   const dialPod = podDialer({ kubelets, lookup });
-  const dial: DialService = async (service, signal) =>
-    dialEndpoint(await serviceEndpoint(service, base), signal, dialPod);
-  const webhooks = new WebhookClient({ dial, clock });
+  const pick: PickEndpoint = async (service) => {
+    const endpoint = await serviceEndpoint(service, base);
+    const id = `${endpoint.host} ${endpoint.port} ${endpoint.pod?.metadata.uid}`;
+    return { id, dial: (signal) => dialEndpoint(endpoint, signal, dialPod) };
+  };
+  const dial: DialService = async (service, signal) => (await pick(service)).dial(signal);
+  const webhooks = new WebhookClient({
+    dial,
+    clock,
+    ...(features.enabled('WebhookRoundTripLoadBalancing') && { pick }),
+  });
 
   // 4. Stages for writes: admission, field-level authorization, and the allocation of IPs and ports.
   const admissionMetrics = new AdmissionMetrics(metrics, clock);
   const createNamespace = (name: string) => ensureAll(objects, [wantedNamespace(name)]);
+  const manifests = new Manifests();
   const admission = new Admission([
     ...admissionPlugins(config.admission, {
       ...base,
       authorizer,
       webhooks,
       admissionMetrics,
+      manifests,
       createNamespace,
     }),
     policyTypeChecking(base),
@@ -185,6 +197,9 @@ export function createParts(config: Configuration, deps: ApiServerDeps) {
     address,
     port: flags['secure-port'],
     serviceCidr: () => wantedServiceCidr(base),
+    renewIdentity: features.enabled('APIServerIdentity')
+      ? identityLease(objects, `${address}:${flags['secure-port']}`)
+      : undefined,
     keepsEndpoints: flags['endpoint-reconciler-type'] !== 'none',
   });
   const workers = [
@@ -200,6 +215,7 @@ export function createParts(config: Configuration, deps: ApiServerDeps) {
     authenticator,
     authorities,
     joinParts,
+    manifests,
     useAuthorizers,
     kubelets,
     webhooks,
@@ -218,8 +234,10 @@ export async function loadParts(flags: ApiServerFlags, deps: ApiServerDeps): Pro
   const features = new FeatureGates(flags['feature-gates']);
   const { metrics = new Metrics() } = deps;
   const store = await wrapStore(deps.store, { ...deps, metrics, flags, features });
-  const parts = createParts(readConfiguration(flags), { ...deps, metrics, store });
+  const config = readConfiguration(flags);
+  const parts = createParts(config, { ...deps, metrics, store });
   await parts.joinParts();
+  await parts.manifests.follow(config.admission.manifestFolders ?? {}, parts);
   return parts;
 }
 

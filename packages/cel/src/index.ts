@@ -16,6 +16,9 @@ export {
 } from './functions/authorizer.ts';
 export { compilePattern } from './functions/regex.ts';
 export { escapeField, fromJson, toJson, unescapeField } from './json.ts';
+export type { Expression } from './syntax/ast.ts';
+export { SyntaxIssue } from './syntax/lexer.ts';
+export { parse } from './syntax/parser.ts';
 export * from './types.ts';
 export {
   CelStruct,

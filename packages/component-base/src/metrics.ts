@@ -8,6 +8,11 @@ export const METRICS_CONTENT_TYPE = 'text/plain; version=0.0.4; charset=utf-8';
 /** The maximum number of stored series of one metric. Further series are dropped, and counted. */
 export const SERIES_MAX = 5000;
 
+/** A native histogram has 2³ buckets for each doubling of the value. Bucket `i` ends at 2^(i/8). */
+export const NATIVE_SCHEMA = 3;
+/** A native histogram counts smaller values as zero. */
+export const ZERO_THRESHOLD = 2 ** -128;
+
 type MetricType = 'counter' | 'gauge' | 'histogram';
 
 export interface Metric<Type extends MetricType = MetricType, Label extends string = string> {
@@ -75,6 +80,8 @@ export class Series {
   readonly #bounds: readonly number[];
   /** The observations in each bucket, not cumulative. The last bucket has those above the highest bound. */
   readonly counts: number[] | undefined;
+  /** The observations in the buckets of the native histogram, by index. */
+  native: Map<number, number> | undefined = undefined;
 
   constructor({ type, buckets }: Metric) {
     this.#bounds = buckets;
@@ -88,6 +95,11 @@ export class Series {
     while (value > (this.#bounds[at] ?? Number.POSITIVE_INFINITY)) at++;
     counts[at] = (counts[at] ?? 0) + 1;
     this.value += value;
+
+    if (value <= ZERO_THRESHOLD || !Number.isFinite(value)) return;
+    const index = Math.ceil(Math.log2(value) * 2 ** NATIVE_SCHEMA);
+    this.native ??= new Map();
+    this.native.set(index, (this.native.get(index) ?? 0) + 1);
   }
 }
 
@@ -185,8 +197,8 @@ export class Metrics {
     }
   }
 
-  /** Returns all metrics in Prometheus' text format. */
-  async text(): Promise<string> {
+  /** Returns a registry that has the stored series and those of `onScrape`. */
+  async scrape(): Promise<Metrics> {
     const scrape = new Metrics();
     // These series describe things that exist now, so they cannot accumulate.
     scrape.#seriesMax = Number.POSITIVE_INFINITY;
@@ -195,8 +207,13 @@ export class Metrics {
       const merged = scrape.declare(metric).series;
       for (const [key, one] of series) merged.set(key, one);
     }
+    return scrape;
+  }
+
+  /** Returns all metrics in Prometheus' text format. */
+  async text(): Promise<string> {
     let text = '';
-    for (const { metric, samples } of scrape.stored()) {
+    for (const { metric, samples } of (await this.scrape()).stored()) {
       text += `# HELP ${metric.name} ${metric.help}\n# TYPE ${metric.name} ${metric.type}\n`;
       text += samples.map(([labels, series]) => seriesText(metric, labelsText(labels), series)).join('');
     }

@@ -2,7 +2,7 @@
  * kube-proxy's two plain HTTP ports: the health port, which load balancers check, and the metrics port, which
  * tools on the node read.
  */
-import { errorMessage, type Logger, type Metrics, METRICS_CONTENT_TYPE } from '@kubelab/component-base';
+import { errorMessage, type Logger, type Metrics } from '@kubelab/component-base';
 import { http } from '@kubelab/component-base/http';
 import type { ProxyFlags } from './flags.ts';
 
@@ -14,8 +14,8 @@ interface Status {
   readonly metrics: Metrics;
 }
 
-type Answer = readonly [code: number, type: string, body: string];
-type Routes = Readonly<Record<string, () => Answer | Promise<Answer>>>;
+type Answer = readonly [code: number, type: string, body: string | Buffer];
+type Routes = Readonly<Record<string, (accept?: string) => Answer | Promise<Answer | undefined>>>;
 
 /** Serves the health and metrics ports, and returns a function that closes them. */
 export function serveStatus(flags: ProxyFlags, status: Status, log: Logger): () => void {
@@ -28,13 +28,27 @@ export function serveStatus(flags: ProxyFlags, status: Status, log: Logger): () 
     };
     return [healthy ? 200 : 503, 'application/json', JSON.stringify(body)] as const;
   };
+  const component = { name: 'kube-proxy', flags, metrics: status.metrics, startedMs: status.nowMs() };
+  const page =
+    (path: string): Routes[string] =>
+    async (accept) => {
+      const { debugPage } = await import('@kubelab/component-base/debug-pages');
+      const found = await debugPage(
+        { ...component, nowMs: status.nowMs(), paths: ['/proxyMode'] },
+        path,
+        accept,
+      );
+      return found && [found.code, found.type, found.body];
+    };
   const servers = [
     serve(flags['healthz-bind-address'], { '/healthz': health, '/livez': health }, log),
     serve(
       flags['metrics-bind-address'],
       {
         '/proxyMode': () => [200, 'text/plain', status.mode],
-        '/metrics': async () => [200, METRICS_CONTENT_TYPE, await status.metrics.text()],
+        '/metrics': page('/metrics'),
+        '/flagz': page('/flagz'),
+        '/statusz': page('/statusz'),
       },
       log,
     ),
@@ -46,13 +60,12 @@ function serve(address: string, routes: Routes, log: Logger) {
   if (address === '') return undefined;
   const [, host, port] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
   if (port === undefined) throw new Error(`invalid bind address "${address}": expected IP:PORT`);
-  const server = http.createServer(({ url = '' }, response) => {
+  const server = http.createServer(({ url = '', headers }, response) => {
     const route = url.startsWith('/') ? routes[url.replace(/\?.*/, '')] : undefined;
-    const send = ([code, type, body]: Answer) =>
+    const send = ([code, type, body]: Answer = [404, 'text/plain', '404 page not found\n']) =>
       response.writeHead(code, { 'content-type': type, 'x-content-type-options': 'nosniff' }).end(body);
-    Promise.resolve(route?.() ?? ([404, 'text/plain', '404 page not found\n'] as const)).then(
-      send,
-      (error: unknown) => send([500, 'text/plain', `${errorMessage(error)}\n`]),
+    Promise.resolve(route?.(headers.accept)).then(send, (error: unknown) =>
+      send([500, 'text/plain', `${errorMessage(error)}\n`]),
     );
   });
   server.once('error', (error) => log.warn('cannot listen', { address, err: errorMessage(error) }));

@@ -1,7 +1,7 @@
 /** Reads the configuration files of components, with the same YAML dialect as API requests. */
 import { attempt, errorMessage } from '@kubelab/component-base/errors';
 import { decodeText, readText } from '@kubelab/component-base/text';
-import { parseJson } from './json.ts';
+import { type Parsed, parseJson } from './json.ts';
 import { parseYamlDocuments } from './yaml.ts';
 
 interface ConfigOptions {
@@ -29,17 +29,21 @@ export async function readConfigFile(file: string, options?: ConfigOptions): Pro
  * or a duplicate key is an error, because one of the settings would have no effect.
  */
 export function parseConfig(content: string | Uint8Array, options: ConfigOptions = {}): unknown {
-  const text = typeof content === 'string' ? content : decodeText(content, 'the file');
-
-  // Every component reads a kubeconfig in JSON at startup, and should not load the YAML library for that.
-  const documents = attempt(() => [parseJson(text)]) ?? [...parseYamlDocuments(text)];
-
-  const [first, ...others] = documents.filter(({ value }) => value !== null);
+  const [first, ...others] = parseDocuments(content);
   if (others.length > 0) throw new Error(`the file contains ${others.length + 1} documents; expected one`);
   if (first?.duplicates[0] !== undefined && options.allowsDuplicateKeys !== true)
     throw new Error(first.duplicates[0]);
   const value = first?.value ?? {};
   return options.dropsEmpty === undefined ? value : withoutEmpty(value, options.dropsEmpty.except);
+}
+
+/** Parses YAML or JSON into its documents, without the empty ones. */
+export function parseDocuments(content: string | Uint8Array): Parsed[] {
+  const text = typeof content === 'string' ? content : decodeText(content, 'the file');
+
+  // Every component reads a kubeconfig in JSON at startup, and should not load the YAML library for that.
+  const documents = attempt(() => [parseJson(text)]) ?? [...parseYamlDocuments(text)];
+  return documents.filter(({ value }) => value !== null);
 }
 
 /**

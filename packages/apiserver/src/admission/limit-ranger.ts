@@ -49,7 +49,11 @@ export function limitRanger(lookup: Lookup): AdmissionPlugin {
         const found = (range.spec?.limits ?? []).flatMap((item) =>
           isCore(attributes, 'pods')
             ? podViolations(item, attributes.object as Pod, attributes.old as Pod | undefined)
-            : claimViolations(item, attributes.object as PersistentVolumeClaim, attributes.old),
+            : claimViolations(
+                item,
+                attributes.object as PersistentVolumeClaim,
+                attributes.old as PersistentVolumeClaim | undefined,
+              ),
         );
         if (found.length > 0)
           throw refused(attributes, found.length === 1 ? `${found[0]}` : `[${found.join(', ')}]`);

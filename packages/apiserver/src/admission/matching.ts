@@ -12,6 +12,7 @@ import { admissionRuleMatches } from '@kubelab/api/rbac';
 import { type Attributes, isCore } from '../contracts/admission.ts';
 import type { Lookup } from '../objects/lookup.ts';
 import { equivalentsOf } from './equivalents.ts';
+import type { Manifests } from './manifests.ts';
 
 export type Rule = DeepReadonly<NamedRuleWithOperations>;
 
@@ -29,28 +30,33 @@ export interface Matching {
 
 export interface MatchingDeps {
   readonly lookup: Lookup;
+  readonly manifests: Manifests;
   readonly kinds: () => readonly ServedResource[];
 }
 
 /**
- * Webhooks do not apply to the configuration of admission, because a broken webhook could otherwise block its
- * own fix.
+ * Webhooks from the API do not apply to the configuration of admission, because a broken webhook could
+ * otherwise block its own fix. Those from files do, as they are fixed by editing the file.
  */
 export function isExempt({ resource }: Attributes): boolean {
   return resource.group === 'admissionregistration.k8s.io';
 }
 
-/** Policies do not apply to policies and their bindings, for the same reason, or to reviews. */
+/** Policies from the API do not apply to policies and their bindings, for the same reason. */
 export function isExemptFromPolicies(attributes: Attributes): boolean {
-  return (
-    isReview(attributes) ||
-    (isExempt(attributes) && !attributes.resource.kind.endsWith('WebhookConfiguration'))
-  );
+  return isExempt(attributes) && !attributes.resource.kind.endsWith('WebhookConfiguration');
 }
 
-/** Whether the request is a review of a token or of permissions. */
+/**
+ * Whether the request is a review of a token or of permissions. Webhooks and policies do not see reviews,
+ * because a failing one would break authentication and authorization in other components.
+ */
 export function isReview({ resource }: Attributes): boolean {
   return resource.group === 'authentication.k8s.io' || resource.group === 'authorization.k8s.io';
+}
+
+export function byName(a: KubeObject, b: KubeObject): number {
+  return a.metadata.name < b.metadata.name ? -1 : 1;
 }
 
 /**

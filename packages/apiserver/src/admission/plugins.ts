@@ -136,7 +136,10 @@ export const PLUGINS: readonly Entry[] = [
   on('PodResizeValidator', ({ lookup }) => podResizeValidator(lookup)),
   { ...on('MutatingAdmissionPolicy', mutatingPolicies), feature: 'MutatingAdmissionPolicy' },
   on('MutatingAdmissionWebhook', (deps) =>
-    mutatingWebhooks({ ...deps, credentials: deps.configuration.mutatingCredentials }),
+    mutatingWebhooks(
+      { ...deps, credentials: deps.configuration.mutatingCredentials },
+      deps.configuration.staticOrder,
+    ),
   ),
   on('ValidatingAdmissionPolicy', validatingPolicies),
   // This plugin has nothing to enforce without the alpha feature ConditionalAuthorization.
@@ -177,7 +180,7 @@ export function admissionPlugins(
     certificateRequester,
     certificateConditionTimes(deps.clock),
     podCertificateSigning(deps.authorizer),
-    admissionConfiguration,
+    admissionConfiguration(deps.features),
     networkPolicySupport(deps),
     ...chosen.map(({ make }) => make(deps)),
   ];

@@ -1,6 +1,7 @@
 import { readFileSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { dirname, isAbsolute, resolve } from 'node:path';
 import { parseConfig } from '@kubelab/api/config-file';
+import { checkConfiguration } from '../core/unknown-fields.ts';
 import { type WebhookCredentials, webhookCredentialsOf } from '../outbound/credentials.ts';
 import { type EventLimit, eventLimitsOf } from './event-rate-limit.ts';
 import { type ImagePolicyConfig, imagePolicyConfigOf } from './image-policy-webhook.ts';
@@ -17,7 +18,18 @@ export interface AdmissionConfiguration {
   readonly limitedResources?: readonly LimitedResource[] | undefined;
   readonly mutatingCredentials?: WebhookCredentials | undefined;
   readonly validatingCredentials?: WebhookCredentials | undefined;
+  /** The `staticManifestsDir` of each plugin that has one. */
+  readonly manifestFolders?: Readonly<Record<string, string>>;
+  /** Whether mutating webhooks from files run before, after or among those from the API. */
+  readonly staticOrder?: string | undefined;
 }
+
+interface WithManifests {
+  readonly staticManifestsDir?: string;
+  readonly staticOrder?: string;
+}
+
+const STATIC_ORDERS = ['ByName', 'StaticFirst', 'StaticLast'];
 
 interface Plugin {
   readonly name?: string;
@@ -31,11 +43,20 @@ type Read = (value: unknown, readFile: (path: string) => Buffer) => AdmissionCon
 const READERS: Readonly<Record<string, Read>> = {
   EventRateLimit: (value) => ({ eventLimits: eventLimitsOf(value) }),
   ImagePolicyWebhook: (value, readFile) => ({ imagePolicy: imagePolicyConfigOf(value, readFile) }),
-  MutatingAdmissionWebhook: (...given) => ({ mutatingCredentials: webhookCredentialsOf(...given) }),
+  MutatingAdmissionPolicy: policyReader('MutatingAdmissionPolicyConfiguration'),
+  MutatingAdmissionWebhook: (value, readFile) => ({
+    mutatingCredentials: webhookCredentialsOf(value, readFile),
+    staticOrder: staticOrderOf(value ?? {}),
+  }),
   PodSecurity: (value) => ({ podSecurity: podSecurityOf(value) }),
   PodTolerationRestriction: (value) => ({ podTolerations: podTolerationDefaultsOf(value) }),
   ResourceQuota: (value) => ({ limitedResources: limitedResourcesOf(value) }),
-  ValidatingAdmissionWebhook: (...given) => ({ validatingCredentials: webhookCredentialsOf(...given) }),
+  ValidatingAdmissionPolicy: policyReader('ValidatingAdmissionPolicyConfiguration'),
+  ValidatingAdmissionWebhook(value, readFile) {
+    if ((staticOrderOf(value ?? {}) ?? 'StaticFirst') !== 'StaticFirst')
+      throw new Error('staticOrder: only "StaticFirst" is supported by ValidatingAdmissionWebhook');
+    return { validatingCredentials: webhookCredentialsOf(value, readFile) };
+  },
 };
 
 /**
@@ -49,13 +70,36 @@ export function readAdmissionConfiguration(file: string | undefined): AdmissionC
   const config = parse(readFileSync(file)) as { kind?: string; plugins?: Plugin[] };
   if (config.kind !== 'AdmissionConfiguration')
     throw new Error('expected kind AdmissionConfiguration of apiserver.config.k8s.io/v1');
+
+  const manifestFolders: Record<string, string> = {};
   const read = (config.plugins ?? []).map(({ name = '', path, configuration }) => {
     const reader = Object.hasOwn(READERS, name) ? READERS[name] : undefined;
     if (reader === undefined)
       throw new Error(`plugins: ${JSON.stringify(name)} takes no configuration in kubelab`);
-    return reader(configuration ?? (path === undefined ? undefined : parse(readFile(path))), readFile);
+    const value = configuration ?? (path === undefined ? undefined : parse(readFile(path)));
+    const { staticManifestsDir: folder }: WithManifests = value ?? {};
+    if (folder !== undefined && !isAbsolute(folder))
+      throw new Error(`${name}: staticManifestsDir must be an absolute file path`);
+    if (folder !== undefined) manifestFolders[name] = folder;
+    return reader(value, readFile);
   });
-  return Object.assign({}, ...read) as AdmissionConfiguration;
+  return Object.assign({ manifestFolders }, ...read) as AdmissionConfiguration;
+}
+
+function policyReader(kind: string): Read {
+  return (value) => {
+    checkConfiguration(value ?? {}, kind, { apiVersion: true, kind: true, staticManifestsDir: true });
+    return {};
+  };
+}
+
+function staticOrderOf({ staticOrder, staticManifestsDir }: WithManifests): string | undefined {
+  if (staticOrder === undefined) return undefined;
+  if (!STATIC_ORDERS.includes(staticOrder))
+    throw new Error(`staticOrder must be one of ${STATIC_ORDERS.join(', ')}`);
+  if (staticManifestsDir === undefined)
+    throw new Error('staticOrder may only be set when staticManifestsDir is set');
+  return staticOrder;
 }
 
 function podSecurityOf(value: unknown): PodSecurityDefaults {

@@ -34,6 +34,8 @@ export interface MasterServiceOptions {
   readonly port: number;
   readonly keepsEndpoints: boolean;
   readonly serviceCidr: () => Wanted;
+  /** Renews this server's identity Lease, which needs no timer of its own. */
+  readonly renewIdentity: (() => Promise<void>) | undefined;
   readonly store: Store;
   readonly objects: Objects;
   readonly allocator: ServiceAllocator;
@@ -108,6 +110,7 @@ export class MasterService {
         await this.#renew();
         await this.#writeEndpoints(await this.#alive());
       }
+      if (this.#isRunning) await this.#options.renewIdentity?.();
     } catch (error) {
       pauseMs = RETRY_MS;
       logFailure(this.#options.log, 'failed to reconcile the kubernetes Service', error);

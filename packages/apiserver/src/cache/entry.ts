@@ -27,6 +27,7 @@ export class CacheEntry {
   #borrowed: WeakRef<KubeObject> | undefined;
   #labels: Readonly<Record<string, string>> | undefined;
   #protobuf: { readonly of: string; readonly item: Buffer } | undefined;
+  #uid: string | undefined;
   #fields: { readonly of: string; readonly values: Readonly<Record<string, string>> } | undefined;
 
   private constructor(
@@ -172,6 +173,11 @@ export class CacheEntry {
   get labels(): Readonly<Record<string, string>> {
     this.#labels ??= (this.#object ?? this.copy()).metadata.labels ?? {};
     return this.#labels;
+  }
+
+  get uid(): string {
+    this.#uid ??= (this.#object ?? this.copy()).metadata.uid ?? '';
+    return this.#uid;
   }
 
   /**

@@ -23,7 +23,6 @@ export class ResourceCache {
   readonly #keysByTopic = new Map<string, Set<string>>();
   readonly #topicsByKey = new Map<string, readonly string[]>();
   #history = new History(0);
-  /** Keys whose values exist but cannot be read, with the reason. */
   readonly #unreadable = new Map<string, string>();
   /** Entries that this server has written, but whose watch events have not arrived yet. */
   readonly #written = new Map<string, CacheEntry>();
@@ -149,16 +148,9 @@ export class ResourceCache {
     this.closeWatchers('expired');
   }
 
-  /**
-   * Returns the reason why a value under `prefix` cannot be read, or undefined if all values are readable.
-   */
-  unreadableUnder(prefix: string): string | undefined {
-    for (const [key, reason] of this.#unreadable) if (key.startsWith(prefix)) return reason;
-    return undefined;
-  }
-
-  unreadable(key: string): string | undefined {
-    return this.#unreadable.get(key);
+  /** The keys whose values exist but cannot be read, with the reason. */
+  get unreadable(): ReadonlyMap<string, string> {
+    return this.#unreadable;
   }
 
   /**
@@ -187,7 +179,12 @@ export class ResourceCache {
   }
 
   delete(key: string, revision: number, atMs: number): void {
-    this.#unreadable.delete(key);
+    // No event can describe the deletion of an unreadable object, so clients have to list again.
+    if (this.#unreadable.delete(key)) {
+      this.closeWatchers('expired');
+      this.#history = new History(revision);
+    }
+
     const previous = this.#entries.get(key);
     if (previous === undefined) return;
     this.#entries.delete(key);

@@ -4,6 +4,7 @@ import {
   errors,
   type KubeObject,
   type Pod,
+  type ResourceType,
   type StatusCause,
 } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
@@ -82,6 +83,20 @@ export interface AdmissionPlugin {
    * validation, and again if one of those keys was modified concurrently.
    */
   charge?(attributes: Attributes): Promise<Charge | undefined>;
+}
+
+/** Ends the name of every webhook configuration, policy and binding that comes from a file. */
+export const STATIC_SUFFIX = '.static.k8s.io';
+
+/** The `staticManifestsDir` of a plugin. */
+export interface ManifestFolder {
+  readonly plugin: string;
+  readonly path: string;
+  readonly types: readonly ResourceType[];
+  /** Validates what the kind's rules do not, such as CEL expressions. */
+  readonly problemsOf: (resource: string, object: object) => FieldError[];
+  /** Replaces the objects that the plugin has from this folder. */
+  readonly use: (objects: readonly KubeObject[]) => void;
 }
 
 export class Admission {

@@ -1,3 +1,5 @@
+import { acceptedClauses, type MediaType } from '@kubelab/component-base/media-type';
+
 /**
  * The result of content negotiation. `format` is the encoding, and `as` selects the whole object, a Table or
  * only the metadata.
@@ -18,8 +20,6 @@ const JSON_OBJECT: Negotiated = {
   contentType: 'application/json',
   version: 'v1',
 };
-
-const ACCEPT_TYPES_MAX = 32;
 
 /** The formats that a resource supports. */
 export interface Forms {
@@ -47,39 +47,9 @@ export function negotiate(accept: string | undefined, forms = EVERY_FORM): Negot
   return undefined;
 }
 
-/**
- * Returns the media types in an `Accept` header, sorted by descending `q` and then with specific types before
- * wildcards. Types with `q=0` are omitted.
- */
-export function acceptedClauses(accept: string): MediaType[] {
-  const weightOf = ({ params: { q = '1' } }: MediaType) => (Number.isNaN(Number(q)) ? 1 : Number(q));
-  const wildcardsOf = ({ type }: MediaType) => type.split('*').length;
-  return accept
-    .split(',', ACCEPT_TYPES_MAX)
-    .map(parseMediaType)
-    .filter((clause) => weightOf(clause) > 0)
-    .sort((a, b) => weightOf(b) - weightOf(a) || wildcardsOf(a) - wildcardsOf(b));
-}
-
 function isAmong({ hasMessages, hasTable }: Forms, { format, as }: Negotiated): boolean {
   if (as === 'table') return hasTable && format !== 'protobuf';
   return as === 'metadata' || format !== 'protobuf' || hasMessages;
-}
-
-export interface MediaType {
-  readonly type: string;
-  readonly params: Readonly<Record<string, string>>;
-}
-
-/** Parses a media type such as `application/json;as=Table;v=v1`, and lowercases the type. */
-export function parseMediaType(text: string): MediaType {
-  const [type = '', ...rest] = text.split(';');
-  const params: Record<string, string> = Object.create(null) as Record<string, string>;
-  for (const part of rest) {
-    const equals = part.indexOf('=');
-    if (equals > 0) params[part.slice(0, equals).trim().toLowerCase()] = part.slice(equals + 1).trim();
-  }
-  return { type: type.trim().toLowerCase(), params };
 }
 
 function fromClause({ type, params }: MediaType): Negotiated | undefined {

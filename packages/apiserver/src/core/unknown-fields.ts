@@ -17,6 +17,10 @@ export function checkConfiguration(
 ): void {
   if (value.kind !== kind || value.apiVersion?.startsWith('apiserver.config.k8s.io/') !== true)
     throw new Error(`expected kind ${kind} of apiserver.config.k8s.io/v1`);
+  checkFields(value, shape);
+}
+
+export function checkFields(value: unknown, shape: Shape): void {
   const unknown = [...unknownFields(value, shape, '')];
   if (unknown.length === 0) return;
   const list = unknown.map((path) => `unknown field ${JSON.stringify(path)}`).join(', ');

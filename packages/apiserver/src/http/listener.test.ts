@@ -2,10 +2,12 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, type IncomingHttpHeaders, type OutgoingHttpHeaders } from 'node:http2';
 import { get } from 'node:https';
-import { text } from 'node:stream/consumers';
+import { createInterface } from 'node:readline';
+import { buffer, text } from 'node:stream/consumers';
 import { after, before } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
+import { createGunzip, gunzipSync } from 'node:zlib';
 import { realClock, silentLogger } from '@kubelab/component-base';
 import { eventually, longTest, test } from '@kubelab/component-base/testing';
 import { createAuthority, issueCertificate, type KeyPair } from '@kubelab/pki';
@@ -158,4 +160,54 @@ test('a large HTTP/1.1 request succeeds while the previous response is still bei
   socket.write(names.map((name) => post(name, name === names.at(-1) ? 'close' : 'keep-alive')).join(''));
   await delay(500);
   assert.deepEqual((await text(socket)).match(/HTTP\/1\.1 \d+/g), Array(12).fill('HTTP/1.1 201'));
+});
+
+test('large responses and streaming lists are compressed for clients that accept gzip', async () => {
+  const session = connect(`https://127.0.0.1:${port}`, { ca: ca.cert, cert: admin.cert, key: admin.key });
+  const fetch = async (path: string) => {
+    const stream = session.request({
+      ':path': `${path}&labelSelector=zipped`,
+      'accept-encoding': 'br, gzip',
+    });
+    const [headers] = (await once(stream, 'response')) as [IncomingHttpHeaders];
+    return { encoding: headers['content-encoding'], stream };
+  };
+  const create = (name: string, value: string) =>
+    api.make(CM, { metadata: { name, labels: { zipped: '' } }, data: { value } });
+
+  assert.equal((await fetch(`${CM}?limit=0`)).encoding, undefined);
+  assert.equal((await fetch(`${CM}?watch=1`)).encoding, undefined);
+  const value = 'x'.repeat(530_000);
+  await create('large', value);
+  const list = await fetch(`${CM}?limit=0`);
+  const zipped = await buffer(list.stream);
+  assert.ok(list.encoding === 'gzip' && zipped.length < 20_000);
+  assert.equal(JSON.parse(gunzipSync(zipped).toString()).items[0].data.value, value);
+
+  // Each event must be readable while the stream is still open.
+  const watch = await fetch(
+    `${CM}?watch=1&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan`,
+  );
+  const lines = createInterface(watch.stream.pipe(createGunzip()))[Symbol.asyncIterator]();
+  const next = async () => JSON.parse((await lines.next()).value);
+  assert.equal((await next()).object.data.value, value);
+  assert.equal((await next()).type, 'BOOKMARK');
+  await create('small', 'y');
+  assert.equal((await next()).object.data.value, 'y');
+  watch.stream.unpipe();
+  session.destroy();
+});
+
+test('an HTTP/2 connection serves only one unauthenticated request', async () => {
+  for (const [more, status] of [
+    [{}, 200],
+    [{ authorization: 'Bearer wrong' }, 401],
+  ] as const) {
+    const session = connect(`https://127.0.0.1:${port}`, { ca: ca.cert });
+    const closed = once(session, 'close');
+    const stream = session.request({ ':path': '/livez', ...more }).resume();
+    const [headers] = (await once(stream, 'response')) as [IncomingHttpHeaders];
+    assert.equal(headers[':status'], status);
+    await closed;
+  }
 });

@@ -173,6 +173,7 @@ export class RestListener {
       let answer = await pipeline.handle(request);
       if (hsts !== undefined)
         answer = { ...answer, headers: { ...answer.headers, 'strict-transport-security': hsts.join('; ') } };
+      if (answer.endsSession === true && 'stream' in raw) raw.stream.session?.close();
       await writeResponse(response, answer, { clock, signal: gone.signal });
       // The rest of the body is discarded, because the connection could otherwise not be reused.
       if (!raw.complete) raw.resume();

@@ -5,6 +5,7 @@ import type { Clock } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import type { AnyBodyResponse, ApiResponse, StreamResponse, WatchResponse } from '../request/messages.ts';
 import { pumpWatch } from '../respond/pump-watch.ts';
+import { Gzip } from './gzip.ts';
 
 const PIECE_BYTES = 256 * 1024;
 
@@ -22,20 +23,27 @@ export async function writeResponse(
   { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<void> {
   const { headers, warnings, code } = response;
-  const all = warnings.length === 0 ? headers : { ...headers, warning: warningHeaders(warnings) };
+  const gzip = response.isCompressed === true ? new Gzip() : undefined;
+  const all = {
+    ...headers,
+    ...(warnings.length > 0 && { warning: warningHeaders(warnings) }),
+    ...(gzip && { 'content-encoding': 'gzip', vary: 'Accept-Encoding' }),
+  };
   switch (response.kind) {
     case 'body': {
       const { body } = response;
-      const head = { ...all, 'content-length': String(body.length) };
-      if (to.req.method !== 'HEAD' && to instanceof Http2ServerResponse && isOnePiece(body))
+      const head = gzip === undefined ? { ...all, 'content-length': String(body.length) } : all;
+      const isAtOnce = gzip === undefined && isOnePiece(body);
+      if (isAtOnce && to.req.method !== 'HEAD' && to instanceof Http2ServerResponse)
         return writeAtOnce(to.stream, code, head, body);
       writeHead(to, code, head);
-      return writeBody(to, body, signal);
+      if (isAtOnce) return void to.end(body.length === 0 ? undefined : body);
+      return writeBody(to, body, gzip, signal);
     }
     case 'watch':
       writeHead(to, code, all);
       to.flushHeaders();
-      return writeWatch(to, response, clock, signal);
+      return writeWatch(to, response, gzip, { clock, signal });
     case 'stream':
       writeHead(to, code, all);
       to.flushHeaders();
@@ -62,16 +70,17 @@ function writeAtOnce(stream: ServerHttp2Stream, code: number, headers: Headers, 
  * Writes a large body in pieces, as fast as the client reads them. This lets the server handle other requests
  * in between, and keeps little unsent data in memory.
  */
-async function writeBody(to: AnyResponse, body: AnyBodyResponse['body'], signal: AbortSignal): Promise<void> {
-  if (isOnePiece(body)) {
-    to.end(body.length === 0 ? undefined : body);
-    return;
-  }
+async function writeBody(
+  to: AnyResponse,
+  body: AnyBodyResponse['body'],
+  gzip: Gzip | undefined,
+  signal: AbortSignal,
+): Promise<void> {
   for (const piece of body instanceof Uint8Array ? piecesOf(body) : body.pieces(PIECE_BYTES)) {
-    await sent(to, piece, signal);
+    await sent(to, gzip === undefined ? piece : await gzip.encode(piece), signal);
     if (signal.aborted) break;
   }
-  to.end();
+  to.end(gzip?.end());
 }
 
 /** Writes `piece`, and resolves when its buffer can be reused or the client has disconnected. */
@@ -99,18 +108,16 @@ function writeHead(to: AnyResponse, code: number, headers: Headers): void {
 async function writeWatch(
   to: AnyResponse,
   response: WatchResponse,
-  clock: Clock,
-  signal: AbortSignal,
+  gzip: Gzip | undefined,
+  { clock, signal }: { readonly clock: Clock; readonly signal: AbortSignal },
 ): Promise<void> {
   const { encoder } = response;
   await pumpWatch(response, { clock, signal }, async (batch) => {
     const frames = batch.map((event) => encoder.frame(event));
-    const isTaken = to.write(
-      frames.length === 1 && frames[0] !== undefined ? frames[0] : Buffer.concat(frames),
-    );
-    if (!isTaken) await drained(to, signal);
+    const bytes = frames.length === 1 && frames[0] !== undefined ? frames[0] : Buffer.concat(frames);
+    if (!to.write(gzip === undefined ? bytes : await gzip.encode(bytes))) await drained(to, signal);
   });
-  to.end();
+  to.end(gzip?.end());
 }
 
 async function writeStream(to: AnyResponse, { body }: StreamResponse, signal: AbortSignal): Promise<void> {

@@ -8,9 +8,10 @@ import {
   apiVersions,
   type ServedResource,
 } from '@kubelab/api/server';
+import { acceptedClauses } from '@kubelab/component-base/media-type';
 import type { Aggregator, RemoteVersion } from '../aggregation/aggregator.ts';
 import { remoteGroup, withRemoteGroups, withRemoteResources } from '../aggregation/merge.ts';
-import { acceptedClauses, acceptedTypes, negotiate } from '../core/media-type.ts';
+import { acceptedTypes, negotiate } from '../core/media-type.ts';
 import type { Served } from '../objects/served.ts';
 import type { ApiRequest, BodyResponse } from '../request/messages.ts';
 import { body, jsonBody, withHeaders } from '../respond/body.ts';

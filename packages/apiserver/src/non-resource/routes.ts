@@ -5,14 +5,13 @@ import type { ApiServerFlags } from '../flags.ts';
 import { dumpLevels, dumpQueues, dumpRequests } from '../flow-control/dump.ts';
 import type { FlowController } from '../flow-control/flow-controller.ts';
 import type { Storage } from '../objects/storage.ts';
-import { jsonBody, textBody, withHeaders } from '../respond/body.ts';
+import { body, jsonBody, textBody, withHeaders } from '../respond/body.ts';
 import { discoveryRoutes } from './discovery.ts';
 import type { NonResourceRoute } from './handler.ts';
 import { healthRoutes } from './health.ts';
 import { healthChecks, type ServerState } from './health-checks.ts';
 import { openapiRoutes } from './openapi.ts';
 import { versionRoute } from './version.ts';
-import { flagzRoute, statuszRoute } from './zpages.ts';
 
 export interface RoutesDeps extends Context<ApiServerFlags>, Storage {
   /** The address at which other components reach this server. */
@@ -37,26 +36,34 @@ function flowControlRoutes(limiter: FlowController): NonResourceRoute[] {
   ];
 }
 
+function debugRoutes({ flags, metrics, clock }: RoutesDeps): NonResourceRoute[] {
+  const paths = ['/healthz', '/livez', '/readyz', '/version'];
+  const component = { name: 'apiserver', flags, metrics, startedMs: clock.now(), paths };
+  return ['/metrics', '/flagz', '/statusz'].map((path) => ({
+    path,
+    async handle({ headers }) {
+      const { debugPage } = await import('@kubelab/component-base/debug-pages');
+      const page = await debugPage({ ...component, nowMs: clock.now() }, path, headers['accept']);
+      return (
+        page &&
+        body(page.code, page.type, Buffer.from(page.body), page.warning === undefined ? [] : [page.warning])
+      );
+    },
+  }));
+}
+
 /** Returns the routes for all non-resource paths, in the order in which they are tried. */
 export function nonResourceRoutes(deps: RoutesDeps): NonResourceRoute[] {
-  const { flags, served, aggregator, metrics, tokens, clock, limiter, features } = deps;
+  const { flags, served, aggregator, metrics, tokens, clock, limiter } = deps;
   const address = () => `${deps.address}:${flags['secure-port']}`;
-  const flagTexts = Object.fromEntries(
-    Object.entries(flags).map(([name, value = '']) => [name, String(value)]),
-  );
   const routes: NonResourceRoute[] = [
     ...healthRoutes(healthChecks(deps), metrics),
     versionRoute(),
     ...discoveryRoutes(address, served, aggregator),
     ...openapiRoutes(clock, served, aggregator),
     ...issuerRoutes(tokens, () => flags['service-account-jwks-uri'] || `https://${address()}/openid/v1/jwks`),
-    { path: '/metrics', handle: async () => textBody(200, await metrics.text()) },
-    ...(features.enabled('ComponentFlagz') ? [flagzRoute(flagTexts)] : []),
+    ...debugRoutes(deps),
   ];
-  if (features.enabled('ComponentStatusz')) {
-    const statusz = { now: () => clock.now(), startedMs: clock.now(), paths: routes.map(({ path }) => path) };
-    routes.push(statuszRoute(statusz));
-  }
   const listPaths = () => {
     const apis = [...served.all, ...aggregator.remote].flatMap(({ group, version }) =>
       group === '' ? `/api/${version}` : [`/apis/${group}`, `/apis/${group}/${version}`],

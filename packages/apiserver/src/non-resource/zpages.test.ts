@@ -29,7 +29,7 @@ suite('zpages', () => {
     assert.deepEqual([json.kind, json.apiVersion], ['Flagz', 'config.k8s.io/v1beta1']);
     assert.equal(json.flags['secure-port'], '6443');
     const yaml = { accept: 'application/yaml;as=Statusz;v=v1beta1;g=config.k8s.io' };
-    assert.match((await api.ask('GET /statusz', { headers: yaml })).text, /^ +- \/statusz$/m);
+    assert.match((await api.ask('GET /statusz', { headers: yaml })).text, /^paths: \[.*"\/statusz"/m);
     const old = await api.ask('GET /statusz', form('Statusz', 'v1alpha1'));
     assert.match(old.warnings[0] ?? '', /deprecated/);
     assert.equal(old.json.emulationVersion, `1.${KUBERNETES_MINOR}`);

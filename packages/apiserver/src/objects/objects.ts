@@ -15,7 +15,7 @@
  */
 import { errors, type KubeObject } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
-import type { Clock, Logger, Random } from '@kubelab/component-base';
+import { attempt as tryTo, type Clock, type Logger, type Random } from '@kubelab/component-base';
 import { CacheEntry, encodeForStore, type WatchEventType } from '../cache/entry.ts';
 import { Freshness, NotFreshError } from '../cache/freshness.ts';
 import type { ResourceCache } from '../cache/resource-cache.ts';
@@ -331,6 +331,28 @@ export class Objects {
     }
 
     throw errors.conflict(resource, nameOf(key));
+  }
+
+  /** Deletes a key only if its value cannot be read. Throws NotFound, or Conflict if it can be read. */
+  async deleteUnreadable(resource: ServedResource, key: string, isDryRun: boolean): Promise<void> {
+    const storeKey = `${resource.storagePrefix}/${key}`;
+    const [stored] = (await this.#store.range({ key: storeKey })).kvs;
+    if (stored === undefined) throw errors.notFound(resource, nameOf(key));
+    if (tryTo(() => entryOf(key, stored, 'ADDED').object) !== undefined)
+      throw errors.conflict(
+        resource,
+        nameOf(key),
+        'unsafe deletion is not allowed because the object is decodable from storage',
+      );
+    if (isDryRun) return;
+
+    const compare = [{ key: storeKey, modRevision: stored.modRevision }];
+    const { succeeded } = await this.#store.txn({
+      compare,
+      success: [{ type: 'delete', key: storeKey }],
+      failure: [],
+    });
+    if (!succeeded) throw errors.conflict(resource, nameOf(key));
   }
 
   async #tryDecide(

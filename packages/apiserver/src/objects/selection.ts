@@ -7,8 +7,10 @@ import {
   parseLabelSelector,
 } from '@kubelab/api';
 import type { ServedResource } from '@kubelab/api/server';
+import type { FeatureGates } from '@kubelab/component-base/feature-gates';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { WatchFilter } from '../cache/watcher.ts';
+import { parseShardSelector } from './shard-selector.ts';
 
 /**
  * Indexes pods by `spec.nodeName`, so that a kubelet's list does not scan all pods, and a pod's change is not
@@ -20,6 +22,8 @@ export const BY_NODE = 'spec.nodeName';
 export interface Selection extends WatchFilter {
   /** Whether a label or field selector filters the objects further, after they have been selected by key. */
   readonly isNarrowed: boolean;
+  /** Tells the client of a list that its shard selector was applied. */
+  readonly shardInfo?: { readonly selector: string };
   /**
    * Evaluates the field selectors on a custom resource's own fields. The object must first be converted to
    * the requested API version.
@@ -66,6 +70,20 @@ export function selectionOf(
     isNarrowed: true,
     indexed: node ? { index: BY_NODE, value: node } : undefined,
     matches: (entry) => labelsMatch(labels, entry) && (needsView || fieldsMatch(entry)),
+  };
+}
+
+/** Narrows a selection to the shard that the query asks for, if any. */
+export function inShard(selection: Selection, query: URLSearchParams, features: FeatureGates): Selection {
+  const text = query.get('shardSelector');
+  if (!text || !features.enabled('ShardedListAndWatch')) return selection;
+
+  const shard = parseShardSelector(text);
+  return {
+    ...selection,
+    isNarrowed: true,
+    shardInfo: { selector: shard.selector },
+    matches: (entry) => selection.matches(entry) && shard.matches(entry),
   };
 }
 

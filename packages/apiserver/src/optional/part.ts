@@ -1,7 +1,7 @@
 import type { Pod, Volume } from '@kubelab/api';
 import type { FlagSpecs } from '@kubelab/component-base';
 import type { Context } from '../context.ts';
-import type { AdmissionPlugin } from '../contracts/admission.ts';
+import type { AdmissionPlugin, ManifestFolder } from '../contracts/admission.ts';
 import type { Authenticator, TokenAuthenticator } from '../contracts/authenticator.ts';
 import type { Authorizer } from '../contracts/authorizer.ts';
 import type { Lookup } from '../objects/lookup.ts';
@@ -28,6 +28,8 @@ export interface OptionalPart<F = object> {
    * plugin.
    */
   guard?(context: Context<F> & { readonly lookup: Lookup; readonly authorizer: Authorizer }): AdmissionPlugin;
+  /** Loads webhook configurations or admission policies from a folder, and reloads them when it changes. */
+  followManifests?(folder: ManifestFolder, context: Context<F>): Promise<void>;
   /** An API group that is only served if the admission plugin from `guard` is installed. */
   readonly guardedGroup?: string;
   /**

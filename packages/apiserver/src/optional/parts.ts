@@ -1,3 +1,4 @@
+import { admissionManifests } from './admission-manifests/part.ts';
 import { bootstrapToken } from './bootstrap-token/part.ts';
 import { csi } from './csi/part.ts';
 import { devices } from './devices/part.ts';
@@ -16,6 +17,7 @@ export const PARTS: readonly OptionalPart[] = [
   oidc, // ID tokens of OpenID Connect issuers
   tokenWebhook, // webhook token authentication
   encryption, // encryption at rest
+  admissionManifests, // webhooks and admission policies from files
   devices, // who may write which fields of ResourceClaims
   csi, // service account tokens for CSI drivers
 ];

@@ -3,6 +3,7 @@
  * `WebhookAdmissionConfiguration` names.
  */
 import { dirname, isAbsolute, resolve } from 'node:path';
+import { checkFields } from '../core/unknown-fields.ts';
 import { type Credentials, credentialsOf, readKubeconfig } from './json-client.ts';
 
 /** Returns the credentials for a webhook's URL, if there are any. */
@@ -13,6 +14,14 @@ export type WebhookCredentials = (url: URL) => Credentials | undefined;
  * `*.shop.svc` or `*`.
  */
 export function webhookCredentialsOf(value: unknown, readFile: (path: string) => Buffer): WebhookCredentials {
+  const fields = {
+    apiVersion: true,
+    kind: true,
+    kubeConfigFile: true,
+    staticManifestsDir: true,
+    staticOrder: true,
+  } as const;
+  checkFields(value, fields);
   const { kubeConfigFile = '' } = (value ?? {}) as { kubeConfigFile?: string };
   if (kubeConfigFile === '') return () => undefined;
   if (!isAbsolute(kubeConfigFile)) throw new Error('kubeConfigFile must be an absolute file path');

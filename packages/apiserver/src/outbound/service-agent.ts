@@ -1,4 +1,4 @@
-import { Agent, type AgentOptions } from 'node:https';
+import { Agent, type AgentOptions, type RequestOptions } from 'node:https';
 import type { Duplex } from 'node:stream';
 import type { Clock } from '@kubelab/component-base';
 import { connectTrusted } from './trust.ts';
@@ -10,6 +10,19 @@ export interface ServicePort {
 }
 
 export type DialService = (service: ServicePort, signal: AbortSignal) => Promise<Duplex>;
+
+/** One of the endpoints of a Service. */
+export interface Endpoint {
+  readonly id: string;
+  dial(signal: AbortSignal): Promise<Duplex>;
+}
+
+export type PickEndpoint = (service: ServicePort) => Promise<Endpoint>;
+
+/** A request may name its endpoint. Otherwise it reuses a connection to any of them. */
+interface ServiceRequest extends RequestOptions {
+  readonly endpoint?: Endpoint | undefined;
+}
 
 const DIAL_TIMEOUT_MS = 10_000;
 
@@ -53,9 +66,14 @@ export class ServiceAgent extends TrustingAgent {
     this.#dial = deps.dial;
   }
 
-  protected override async connect(options: object): Promise<Duplex> {
+  override getName(options: ServiceRequest = {}): string {
+    return `${super.getName(options)}:${options.endpoint?.id}`;
+  }
+
+  protected override async connect(options: ServiceRequest): Promise<Duplex> {
     const { namespace, name } = this.#service;
-    const socket = await this.#dial(this.#service, AbortSignal.timeout(DIAL_TIMEOUT_MS));
+    const signal = AbortSignal.timeout(DIAL_TIMEOUT_MS);
+    const socket = await (options.endpoint?.dial(signal) ?? this.#dial(this.#service, signal));
     return super.connect({ ...options, socket, servername: `${name}.${namespace}.svc` });
   }
 }

@@ -10,19 +10,26 @@ import { lookupWithHost } from './host-lookup.ts';
 import type { Credentials } from './json-client.ts';
 import { readAnswer } from './read-answer.ts';
 import { responseError } from './response-error.ts';
-import { type DialService, ServiceAgent, TrustingAgent } from './service-agent.ts';
+import { type DialService, type PickEndpoint, ServiceAgent, TrustingAgent } from './service-agent.ts';
 import { connectionErrorText } from './trust.ts';
 
 const ANSWER_BYTES_MAX = 3 * 1024 * 1024;
 const AGENTS_MAX = 200;
 
+interface WebhookClientDeps {
+  readonly dial: DialService;
+  /** If given, each call goes to an endpoint that this picks, so that all replicas of a webhook get calls. */
+  readonly pick?: PickEndpoint;
+  readonly clock: Clock;
+}
+
 /** Posts JSON to webhooks over TLS, using keep-alive connections. */
 export class WebhookClient {
-  readonly #deps: { readonly dial: DialService; readonly clock: Clock };
+  readonly #deps: WebhookClientDeps;
   /** Agents, keyed by all settings that affect a connection. If there are too many, the oldest is closed. */
   readonly #agents = new Map<string, Agent>();
 
-  constructor(deps: { readonly dial: DialService; readonly clock: Clock }) {
+  constructor(deps: WebhookClientDeps) {
     this.#deps = deps;
   }
 
@@ -74,13 +81,16 @@ export class WebhookClient {
     this.#agents.clear();
   }
 
-  #send(
+  async #send(
     url: URL,
     config: WebhookClientConfig,
     body: string,
     { token, ...given }: Credentials & { readonly signal: AbortSignal },
   ) {
     const { signal } = given;
+    const { service } = config;
+    const endpoint =
+      service && (await this.#deps.pick?.({ ...service, port: service.port ?? SERVICE_PORT_DEFAULT }));
     const headers = {
       'content-type': 'application/json',
       accept: 'application/json',
@@ -89,6 +99,7 @@ export class WebhookClient {
     };
     const options = {
       ...given,
+      endpoint,
       method: 'POST',
       headers,
       lookup: lookupWithHost,

@@ -24,11 +24,13 @@ import { attributesOf } from './create.ts';
 import { listObjects } from './read.ts';
 import type { Registry } from './registry.ts';
 import { unstored } from './replace.ts';
+import { deleteUnreadable, isUnsafeDeletion } from './unreadable.ts';
 
 const OPTIONS_DEFINITION = 'DeleteOptions';
 
 export async function deleteObject(call: Call, registry: Registry): Promise<Outcome> {
   const options = await deleteOptions(call);
+  if (isUnsafeDeletion(call, options, registry)) return deleteUnreadable(call, options, registry);
   checkDeletable(call.resource, call.info.name);
   for (const text of deletionWarnings(call.resource, options)) call.warnings.add(text);
   const { entry, type } = await deleteByKey(call, registry, keyOfCall(call), options);
@@ -58,6 +60,7 @@ export function versionOf({ revision }: CacheEntry): Status['metadata'] {
 export async function deleteCollection(call: Call, registry: Registry): Promise<Outcome> {
   const options = await deleteOptions(call);
   checkDeletionOptions(options);
+  isUnsafeDeletion(call, options, registry);
   listOptions(call.query, 'list');
   for (const text of deletionWarnings(call.resource, options)) call.warnings.add(text);
   const found = await listObjects(call, registry);
@@ -169,5 +172,7 @@ export async function deleteOptions(call: Call): Promise<DeleteOptions> {
   if (policy !== null) options.propagationPolicy = policy;
   const orphan = query.get('orphanDependents');
   if (orphan !== null) options.orphanDependents = queryBoolean(orphan);
+  if (queryBoolean(query.get('ignoreStoreReadErrorWithClusterBreakingPotential')))
+    options.ignoreStoreReadErrorWithClusterBreakingPotential = true;
   return options;
 }

@@ -1,4 +1,4 @@
-import { errors, forbidden } from '@kubelab/api';
+import { errors } from '@kubelab/api';
 import type { Outcome } from '../request/messages.ts';
 import type { Call } from './call.ts';
 import { createObject } from './create.ts';
@@ -23,11 +23,6 @@ const MAY_SELECT = new Set(['list', 'watch', 'deletecollection']);
  * namespaces.
  */
 const IN_ONE_NAMESPACE = new Set(['create', 'deletecollection']);
-
-const NO_WATCH_LIST = forbidden(
-  'sendInitialEvents',
-  'sendInitialEvents is forbidden for watch unless the WatchList feature gate is enabled',
-);
 
 /** Finds the handler for a request: either a special handler, or the generic one for stored resources. */
 export async function dispatch(call: Call, registry: Registry, handlers: Handlers): Promise<Outcome> {
@@ -62,8 +57,6 @@ async function dispatchStored(call: Call, registry: Registry): Promise<Outcome> 
     case 'list':
       return listObjects(call, registry);
     case 'watch':
-      if (call.query.has('sendInitialEvents') && !registry.gated.features.enabled('WatchList'))
-        throw errors.invalid({ group: 'meta.k8s.io', kind: 'ListOptions' }, '', [NO_WATCH_LIST]);
       return watchObjects(call, registry);
     case 'create':
       return createObject(call, registry);

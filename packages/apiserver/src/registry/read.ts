@@ -3,12 +3,13 @@ import type { CacheEntry } from '../cache/entry.ts';
 import { CONTINUE_TTL_MS, decodeContinue, encodeContinue, NEWEST_REVISION } from '../core/continue-token.ts';
 import { type ListOptions, listOptions, type VersionRule, versionOfGet } from '../core/list-options.ts';
 import type { Objects } from '../objects/objects.ts';
-import { type Selection, selectionOf } from '../objects/selection.ts';
+import { inShard, type Selection, selectionOf } from '../objects/selection.ts';
 import { entriesAs } from '../objects/views.ts';
 import type { Outcome } from '../request/messages.ts';
 import { prefixEnd, StoreError } from '../store/store.ts';
 import { type Call, keyOfCall } from './call.ts';
 import type { Registry } from './registry.ts';
+import { refuseUnreadable } from './unreadable.ts';
 
 /** How long a read waits for a revision that this server has not reached yet. */
 const FUTURE_VERSION_WAIT_MS = 3000;
@@ -20,7 +21,8 @@ export async function getObject(call: Call, objects: Objects): Promise<CacheEntr
   const cache = objects.of(call.resource);
   const entry = cache.get(keyOfCall(call));
   if (entry !== undefined) return entry;
-  refuseUnreadable(cache.unreadable(keyOfCall(call)));
+  const reason = cache.unreadable.get(keyOfCall(call));
+  if (reason !== undefined) throw errors.internalError(reason);
 
   // The pods that represent the control plane show this node name.
   if (call.resource.kind === 'Node' && call.resource.group === '' && call.info.name === 'control-plane')
@@ -28,14 +30,6 @@ export async function getObject(call: Call, objects: Objects): Promise<CacheEntr
       `Pods that show the node "control-plane" represent processes outside the nodes. ${CONTROL_PLANE_HINT}`,
     );
   throw errors.notFound(call.resource, call.info.name);
-}
-
-/**
- * Throws ApiError 500 for a value that cannot be decrypted, so that it is not mistaken for a missing or empty
- * one.
- */
-export function refuseUnreadable(reason: string | undefined): void {
-  if (reason !== undefined) throw errors.internalError(reason);
 }
 
 /**
@@ -56,9 +50,13 @@ export async function reach(objects: Objects, rule: VersionRule): Promise<void> 
   }
 }
 
-export async function listObjects(call: Call, { objects, flags }: Registry): Promise<Outcome> {
+export async function listObjects(call: Call, { objects, flags, gated }: Registry): Promise<Outcome> {
   const options = listOptions(call.query, 'list');
-  const selection = selectionOf(call.resource, call.info.namespace, options);
+  const selection = inShard(
+    selectionOf(call.resource, call.info.namespace, options),
+    call.query,
+    gated.features,
+  );
   const nowMs = objects.clock.now();
   const list = { selection, options, start: selection.keyPrefix, sinceMs: nowMs };
   if (options.continueToken !== undefined) {
@@ -102,7 +100,7 @@ async function pageNow(
   changed?: ReadonlyMap<string, CacheEntry | undefined>,
 ): Promise<Outcome> {
   const { selection, options, start } = at;
-  refuseUnreadable(objects.of(call.resource).unreadableUnder(selection.key ?? selection.keyPrefix));
+  refuseUnreadable(call.resource, objects.of(call.resource), selection);
   const isSelected = (entry: CacheEntry) =>
     entry.key >= start && entry.key.startsWith(selection.keyPrefix) && selection.matches(entry);
   // A list with a selector has no `remainingItemCount`, so the search can stop at the next page's first
@@ -144,11 +142,12 @@ function candidates(call: Call, objects: Objects, { selection, start }: PageRequ
 }
 
 function page(found: readonly CacheEntry[], { options, selection, revision, sinceMs }: PageRequest): Outcome {
-  const resourceVersion = String(revision);
+  const { shardInfo } = selection;
+  const head = { resourceVersion: String(revision), ...(shardInfo && { shardInfo }) };
   const next = options.limit > 0 ? found[options.limit] : undefined;
-  if (next === undefined) return { kind: 'list', entries: found, meta: { resourceVersion } };
+  if (next === undefined) return { kind: 'list', entries: found, meta: head };
   const meta = {
-    resourceVersion,
+    ...head,
     continue: encodeContinue({ revision, start: next.key, sinceMs }),
     ...(selection.isNarrowed ? {} : { remainingItemCount: found.length - options.limit }),
   };

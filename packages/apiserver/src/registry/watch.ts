@@ -2,11 +2,12 @@ import { errors } from '@kubelab/api';
 import { type EventSource, RefusedWatch } from '../cache/watcher.ts';
 import { type ListOptions, listOptions } from '../core/list-options.ts';
 import type { Objects } from '../objects/objects.ts';
-import { type Selection, selectionOf } from '../objects/selection.ts';
+import { inShard, type Selection, selectionOf } from '../objects/selection.ts';
 import type { Outcome } from '../request/messages.ts';
 import type { Call } from './call.ts';
-import { reach, refuseUnreadable } from './read.ts';
+import { reach } from './read.ts';
 import type { Registry } from './registry.ts';
+import { refuseUnreadable } from './unreadable.ts';
 
 const WATCH_TIMEOUT_MAX_SECONDS = 24 * 3600;
 
@@ -15,13 +16,14 @@ const WATCH_TIMEOUT_MAX_SECONDS = 24 * 3600;
  * sends an ERROR event and ends, which makes clients relist. The request itself is not rejected, because
  * clients would retry it forever.
  */
-export async function watchObjects(call: Call, { objects, flags }: Registry): Promise<Outcome> {
+export async function watchObjects(call: Call, { objects, flags, gated }: Registry): Promise<Outcome> {
   const options = listOptions(call.query, 'watch');
   if (options.version.type === 'exact')
     throw errors.badRequest('watches do not support exact matching of the resource version');
   // A watch on the path of a single object (`/watch/…/name`) is treated like a field selector on
   // `metadata.name`.
-  const selection = selectionOf(call.resource, call.info.namespace, withName(call, options));
+  const selected = selectionOf(call.resource, call.info.namespace, withName(call, options));
+  const selection = inShard(selected, call.query, gated.features);
   const watcher = await open(call, objects, options, selection);
   return {
     kind: 'watch',
@@ -43,7 +45,7 @@ async function open(
   selection: Selection,
 ): Promise<EventSource> {
   const cache = objects.of(call.resource);
-  refuseUnreadable(cache.unreadableUnder(selection.key ?? selection.keyPrefix));
+  refuseUnreadable(call.resource, cache, selection);
   const wantsBookmarks = options.allowWatchBookmarks;
   const fromNow = (initialEventsEndAt?: number) =>
     cache.watchFromNow(objects.cache.revision, selection, { wantsBookmarks, initialEventsEndAt });

@@ -63,6 +63,10 @@ interface ResponseBase<Value = string> {
   readonly headers: Readonly<Record<string, Value>>;
   /** Texts for `Warning` headers. */
   readonly warnings: readonly string[];
+  /** Whether the REST listener should compress the body with gzip. */
+  readonly isCompressed?: boolean;
+  /** Whether an HTTP/2 connection should accept no further requests. */
+  readonly endsSession?: boolean;
 }
 
 export interface BodyResponse<Body = Uint8Array> extends ResponseBase {

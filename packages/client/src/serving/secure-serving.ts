@@ -63,8 +63,9 @@ export interface ServingOptions extends ReviewClients {
 const HEALTH = ['/healthz', '/livez', '/readyz'];
 
 /**
- * Serves health checks to all clients, and `/metrics` to users whom the API server allows, like upstream's
- * scheduler and controller manager. Resolves with a function that closes the port.
+ * Serves health checks to all clients, and `/metrics`, `/flagz` and `/statusz` to users whom the API server
+ * allows, like upstream's scheduler and controller manager.
+ * Resolves with a function that closes the port.
  */
 export async function serveSecurely(options: ServingOptions): Promise<() => void> {
   const { flags, log, metrics } = options;
@@ -72,13 +73,14 @@ export async function serveSecurely(options: ServingOptions): Promise<() => void
   if (flags['secure-port'] === 0) return () => undefined;
   const auth = new DelegatedAuth(options);
   const slis = new HealthMetrics(metrics);
+  const startedMs = options.clock.now();
   let https: Promise<() => Promise<HttpsServer>> | undefined;
   // Create the TLS server, and a certificate if one is needed, when the first connection arrives. Doing it
   // earlier would slow down startup, and most processes never get a request.
   const serveTls = (socket: Socket) => {
     https ??= httpsServer(
       options,
-      (request, response) => void answer(options, auth, slis, request, response),
+      (request, response) => void answer({ ...options, startedMs }, auth, slis, request, response),
     );
     https
       .then((current) => current())
@@ -141,7 +143,7 @@ async function selfSigned(name: string, clock: Clock) {
 }
 
 async function answer(
-  options: ServingOptions,
+  options: ServingOptions & { readonly startedMs: number },
   auth: DelegatedAuth,
   slis: HealthMetrics,
   request: IncomingMessage,
@@ -176,8 +178,12 @@ async function answer(
     const [, name] = /^\/metrics\/(\w+)$/.exec(url.pathname) ?? [];
     const page = name === 'slis' ? slis.page : metrics.findPage(name ?? '');
     if (page !== undefined) return send(200, await page.text(), METRICS_CONTENT_TYPE);
-    if (url.pathname !== '/metrics') return send(404, '404 page not found\n');
-    send(200, await metrics.text(), METRICS_CONTENT_TYPE);
+
+    const { debugPage, headersOf } = await import('@kubelab/component-base/debug-pages');
+    const component = { ...options, nowMs: options.clock.now(), paths: HEALTH };
+    const found = await debugPage(component, url.pathname, request.headers.accept);
+    if (found === undefined) return send(404, '404 page not found\n');
+    response.writeHead(found.code, headersOf(found)).end(found.body);
   } catch (error) {
     send(500, `${errorMessage(error)}\n`);
   }

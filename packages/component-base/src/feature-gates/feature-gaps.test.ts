@@ -7,6 +7,9 @@ const words = (text: string): string[] => text.trim().split(/\s+/);
 
 /** Gates whose features kubelab implements. */
 const IMPLEMENTED = words(`
+  AllowUnsafeMalformedObjectDeletion APIResponseCompression APIServerIdentity ClientsAllowCARotation ComponentFlagz ComponentStatusz
+  ExcludeAdmissionWebhookVirtualResources ManifestBasedAdmissionControlConfig NativeHistograms ShardedListAndWatch
+  StructuredAuthenticationConfigurationJWKSMetrics UnauthenticatedHTTP2DOSMitigation WatchListCompression WebhookRoundTripLoadBalancing
   AllowParsingUserUIDFromCertAuth AllowServiceExternalIPs
   AuthorizePodWebsocketUpgradeCreatePermission ClearingNominatedNodeNameAfterBinding
   ConstrainedImpersonation ContainerRestartRules CPUManagerPolicyBetaOptions CRDObservedGenerationTracking
@@ -46,6 +49,9 @@ const IMPLEMENTED = words(`
  * and metrics.
  */
 const INTERNAL = words(`
+  AllocatorPoolBufferCap ClientsAllowConnectionPool ClientsAllowConnectionPoolFailureAvoidance ConcurrentWatchObjectDecode
+  ConsistentGetFromCache EtcdRangeStream OpenAPIV2LazyBuild WatchCacheStallResume WatchFromStorageWithoutPrevKV
+  WatchListClientConcurrentDecoding
   AtomicFIFO ClientsAllowTLSCacheGC ContextualLogging DeclarativeValidation
   DeclarativeValidationBeta DetectCacheInconsistency InformerResourceVersion InOrderInformers
   NFTablesNetlink

@@ -10,11 +10,6 @@ const TOPOLOGY = `The topology manager has no options. ${CONFIG} \`topologyManag
 const SELINUX = 'Volumes are not relabeled or mounted with an SELinux context.';
 
 export const FEATURE_GAPS: Readonly<Record<string, string>> = {
-  APIResponseCompression: 'Only OpenAPI documents are compressed.',
-  APIServerIdentity: 'API servers have no identity Lease in `kube-system`.',
-  ClientsAllowCARotation: 'Components read the CA file of their kubeconfig only when they start.',
-  ComponentFlagz: 'Only API servers serve `/flagz`.',
-  ComponentStatusz: 'Only API servers serve `/statusz`.',
   ContainerCheckpoint: 'The kubelet has no `/checkpoint` endpoint.',
   CPUManagerPolicyOptions: 'The option `prefer-align-cpus-by-uncorecache` is rejected.',
   CustomCPUCFSQuotaPeriod: `The period is always 100 ms. ${CONFIG} \`cpuCFSQuotaPeriod\`.`,
@@ -38,11 +33,8 @@ export const FEATURE_GAPS: Readonly<Record<string, string>> = {
   StaleControllerConsistencyStatefulSet: 'The controller does not wait for its cache to show its own writes.',
   StructuredAuthenticationConfigurationEgressSelector:
     'Issuers are reached directly. The API server logs a warning if `egressSelectorType` is set.',
-  StructuredAuthenticationConfigurationJWKSMetrics:
-    'There are no metrics about fetching the keys of JWT issuers.',
   TopologyManagerPolicyBetaOptions: TOPOLOGY,
   TopologyManagerPolicyOptions: TOPOLOGY,
-  UnauthenticatedHTTP2DOSMitigation: 'HTTP/2 connections stay open after an unauthenticated request.',
   UnknownVersionInteroperabilityProxy:
     'API servers do not proxy to each other, and `--peer-ca-file` is rejected.',
   WindowsCPUAndMemoryAffinity: WINDOWS,

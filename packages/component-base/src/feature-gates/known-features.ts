@@ -20,13 +20,16 @@ export type Feature = keyof typeof UPSTREAM_GATES;
  * code checks.
  */
 const EFFECTS: Readonly<Partial<Record<Feature, string>>> = {
+  AllowUnsafeMalformedObjectDeletion: 'deleting objects that cannot be read',
+  APIResponseCompression: 'gzip for large responses',
+  APIServerIdentity: 'a Lease for each API server',
   AllowInsecureKubeletCertificateSigningRequests: 'kubelet certificate requests for other names',
   AtomicWriteVolumeUserFields: '`user` and `defaultUser` in volumes',
   CertificateSigningRequestMLDSA: 'ML-DSA keys in CertificateSigningRequests',
   ClusterTrustBundle: "ClusterTrustBundles, and the publisher of the API server's bundle",
   ClusterTrustBundleProjection: '`clusterTrustBundle` in projected volumes',
-  ComponentFlagz: '`/flagz` on API servers',
-  ComponentStatusz: '`/statusz` on API servers',
+  ComponentFlagz: '`/flagz`',
+  ComponentStatusz: '`/statusz`',
   ConstrainedImpersonation: 'impersonation limited to certain requests',
   ContainerRestartRules: '`restartPolicyRules` in containers',
   ContainerStopSignals: '`stopSignal` in container lifecycles',
@@ -59,6 +62,9 @@ const EFFECTS: Readonly<Partial<Record<Feature, string>>> = {
   NetworkIsolatedPods: 'accepting `podNetwork: Isolated`, which is not implemented',
   PersistentVolumeClaimUnusedSinceTime: 'the `Unused` condition of PersistentVolumeClaims',
   PodCertificateMLDSA: 'ML-DSA keys for pod certificates',
+  ExcludeAdmissionWebhookVirtualResources: 'not calling webhooks for token and access reviews',
+  ManifestBasedAdmissionControlConfig: 'webhooks and admission policies from files',
+  NativeHistograms: 'metrics in protobuf, with native histograms',
   PodLevelResources: 'pod-level `resources`',
   PodLevelResourcesFixInitContainerLimits: "rejecting an init container's limit that exceeds the pod's",
   PodTopologyLabelsAdmission: 'PodTopologyLabels admission',
@@ -70,7 +76,10 @@ const EFFECTS: Readonly<Partial<Record<Feature, string>>> = {
   StorageVersionMigrator: 'the `storagemigration.k8s.io` controller',
   StorageCapacityScoring: 'preferring nodes with more free storage',
   VolumeLimitScaling: '`preventPodSchedulingIfMissing` in CSIDrivers',
-  WatchList: 'streaming lists (`sendInitialEvents`)',
+  ShardedListAndWatch: '`shardSelector` in lists and watches',
+  UnauthenticatedHTTP2DOSMitigation: 'closing HTTP/2 connections after an unauthenticated request',
+  WatchListCompression: 'gzip for streaming lists',
+  WebhookRoundTripLoadBalancing: 'choosing an endpoint for each webhook call',
 };
 
 /**

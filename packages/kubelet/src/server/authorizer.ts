@@ -60,7 +60,10 @@ export function subresourcesOf(url: string): readonly string[] {
   switch (first) {
     case 'stats':
     case 'metrics':
+    case 'statusz':
       return [first];
+    case 'flagz':
+      return ['configz'];
     case 'logs':
       return ['log'];
     case 'configz':

@@ -4,13 +4,7 @@ import { createServer, type Server } from 'node:https';
 import type { Duplex } from 'node:stream';
 import { isDeepStrictEqual } from 'node:util';
 import { builtInContainer } from '@kubelab/api/pods';
-import {
-  errorMessage,
-  listen,
-  logFailure,
-  METRICS_CONTENT_TYPE,
-  runHealthChecks,
-} from '@kubelab/component-base';
+import { errorMessage, listen, logFailure, runHealthChecks } from '@kubelab/component-base';
 import { HEADER_BYTES_MAX, IDLE_CONNECTION, rejectMalformedRequest } from '@kubelab/component-base/http';
 import { acceptPortForward, refuseUpgrade } from '@kubelab/streams';
 import type { KubeletContext } from '../context.ts';
@@ -45,6 +39,7 @@ export interface KubeletServerOptions extends Pick<KubeletContext, 'runtime' | '
 
 interface Endpoints extends KubeletServerOptions {
   readonly attacher: Attacher;
+  readonly startedMs: number;
 }
 
 /**
@@ -63,7 +58,11 @@ export async function startServer(options: KubeletServerOptions): Promise<Server
     rejectUnauthorized: false,
     minVersion: 'TLSv1.2',
   });
-  const endpoints = { ...options, attacher: new Attacher(options.runtime, options.clock) };
+  const endpoints = {
+    ...options,
+    attacher: new Attacher(options.runtime, options.clock),
+    startedMs: options.clock.now(),
+  };
   server.on('request', (request, response) => void serve(endpoints, request, response));
   server.on('upgrade', (request: IncomingMessage, socket: Duplex, head: Buffer) => {
     socket.on('error', () => socket.destroy());
@@ -134,11 +133,8 @@ async function route(options: Endpoints, url: URL, response: ServerResponse): Pr
     sendJson(response, { kubeletconfig: options.configuration });
   } else if (what === 'stats' && namespace === 'summary') {
     sendJson(response, await options.metrics.summary());
-  } else if (what === 'metrics') {
-    const page = await options.metrics.text(namespace);
-    if (page === undefined) throw new HttpError(404, '404 page not found');
-    response.writeHead(200, { 'Content-Type': METRICS_CONTENT_TYPE });
-    response.end(page);
+  } else if (what === 'metrics' || what === 'flagz' || what === 'statusz') {
+    await serveDebugPage(options, what, namespace, response);
   } else if (what === 'logs') {
     await serveNodeLogs(options.nodeLogs, url, response);
   } else if (what === 'containerLogs') {
@@ -152,6 +148,26 @@ async function route(options: Endpoints, url: URL, response: ServerResponse): Pr
   } else {
     throw new HttpError(404, '404 page not found');
   }
+}
+
+async function serveDebugPage(
+  options: Endpoints,
+  what: string,
+  below: string | undefined,
+  response: ServerResponse,
+): Promise<void> {
+  const { debugPage, headersOf } = await import('@kubelab/component-base/debug-pages');
+  const metrics = options.metrics.registry(below);
+  const component = {
+    ...options,
+    name: 'kubelet',
+    nowMs: options.clock.now(),
+    paths: ['/configz', '/healthz'],
+  };
+  const page =
+    metrics && (await debugPage({ ...component, metrics }, `/${what}`, response.req.headers.accept));
+  if (page === undefined) throw new HttpError(404, '404 page not found');
+  response.writeHead(page.code, headersOf(page)).end(page.body);
 }
 
 async function upgrade(

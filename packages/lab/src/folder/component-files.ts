@@ -21,7 +21,7 @@ import type { DriverLab } from './folder.ts';
  * JSON).
  */
 const FILE_FIELDS =
-  'path|kubeConfigFile|certificate-authority|client-certificate|client-key|(?:ca|cert|key)File|endpoint';
+  'path|kubeConfigFile|staticManifestsDir|certificate-authority|client-certificate|client-key|(?:ca|cert|key)File|endpoint';
 const REFERENCE = new RegExp(`(\\b(?:${FILE_FIELDS})["']?\\s*:\\s*["']?(?:unix://)?)([^\\s"',}]+)`, 'g');
 /**
  * The maximum length of a chain of files that refer to each other. For example, an admission configuration

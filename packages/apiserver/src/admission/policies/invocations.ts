@@ -7,6 +7,7 @@ import {
   type ParamKind,
   type ParamRef,
   parseGroupVersion,
+  type ResourceType,
   type ValidatingAdmissionPolicy,
   type ValidatingAdmissionPolicyBinding,
 } from '@kubelab/api';
@@ -14,7 +15,15 @@ import type { ServedResource } from '@kubelab/api/server';
 import { errorMessage } from '@kubelab/component-base';
 import type { Attributes } from '../../contracts/admission.ts';
 import type { Authorizer } from '../../contracts/authorizer.ts';
-import { matchedAs, type MatchingDeps, matchRules, objectMatches } from '../matching.ts';
+import {
+  byName,
+  isExemptFromPolicies,
+  isReview,
+  matchedAs,
+  type MatchingDeps,
+  matchRules,
+  objectMatches,
+} from '../matching.ts';
 import type { AdmissionMetrics } from '../metrics.ts';
 
 export interface PolicyDeps extends MatchingDeps {
@@ -45,19 +54,41 @@ export interface Misconfigured<P, B> {
   readonly problem: string;
 }
 
+interface Invocations<P, B> {
+  readonly found: Invocation<P, B>[];
+  readonly wrong: Misconfigured<P, B>[];
+}
+
 /**
- * Returns the policies that apply to this write, ordered by name. Misconfigured policies are returned
- * separately, in `wrong`.
+ * Returns the policies that apply to this write: those from files and then those from the API, each ordered
+ * by name. A binding only binds a policy from the same source. Misconfigured policies are returned in `wrong`.
  */
 export async function invocationsFor<P extends Policy, B extends Binding>(
+  attributes: Attributes,
+  policyType: ResourceType<P>,
+  bindingType: ResourceType<B>,
+  deps: PolicyDeps,
+): Promise<Invocations<P, B>> {
+  const invocations: Invocations<P, B> = { found: [], wrong: [] };
+  if (isReview(attributes)) return invocations;
+
+  const sources: Pick<PolicyDeps['manifests'], 'list'>[] = isExemptFromPolicies(attributes)
+    ? [deps.manifests]
+    : [deps.manifests, deps.lookup];
+  for (const source of sources) {
+    const bindings = source.list(bindingType);
+    if (bindings.length > 0) await collect(attributes, source.list(policyType), bindings, deps, invocations);
+  }
+  return invocations;
+}
+
+async function collect<P extends Policy, B extends Binding>(
   attributes: Attributes,
   policies: readonly P[],
   bindings: readonly B[],
   deps: PolicyDeps,
-): Promise<{ readonly found: Invocation<P, B>[]; readonly wrong: Misconfigured<P, B>[] }> {
-  const found: Invocation<P, B>[] = [];
-  const wrong: Misconfigured<P, B>[] = [];
-  const byName = (a: KubeObject, b: KubeObject) => (a.metadata.name < b.metadata.name ? -1 : 1);
+  { found, wrong }: Invocations<P, B>,
+): Promise<void> {
   const selecting = policies.filter(({ spec }) =>
     objectMatches(attributes, spec?.matchConstraints?.objectSelector),
   );
@@ -91,7 +122,6 @@ export async function invocationsFor<P extends Policy, B extends Binding>(
       }
     }
   }
-  return { found, wrong };
 }
 
 /**

@@ -22,7 +22,7 @@ import type { Authorizer } from '../../contracts/authorizer.ts';
 import type { Repeats } from '../../contracts/round.ts';
 import { changeThrough, viewAs } from '../equivalents.ts';
 import { conditionsHold, ExpressionInput } from '../expressions.ts';
-import { isExemptFromPolicies, namespaceOf } from '../matching.ts';
+import { namespaceOf } from '../matching.ts';
 import type { AdmissionMetrics } from '../metrics.ts';
 import { type CompiledMutation, compiledMutation } from './compile.ts';
 import { type Invocation, invocationsFor, type Misconfigured, type PolicyDeps } from './invocations.ts';
@@ -36,11 +36,13 @@ export function mutatingPolicies(deps: PolicyDeps): AdmissionPlugin {
   return {
     name: 'MutatingAdmissionPolicy',
     async admit(attributes, round) {
-      if (lookup.cache(MutatingAdmissionPolicyBinding).size === 0 || isExemptFromPolicies(attributes)) return;
       if (attributes.object === undefined) return;
-      const policies = lookup.list(MutatingAdmissionPolicy);
-      const bindings = lookup.list(MutatingAdmissionPolicyBinding);
-      const { found, wrong } = await invocationsFor(attributes, policies, bindings, deps);
+      const { found, wrong } = await invocationsFor(
+        attributes,
+        MutatingAdmissionPolicy,
+        MutatingAdmissionPolicyBinding,
+        deps,
+      );
       const failures = [...wrong];
       if (found.length > 0) {
         const namespace = await namespaceOf(attributes, lookup);

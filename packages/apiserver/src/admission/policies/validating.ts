@@ -10,7 +10,7 @@ import { errorMessage } from '@kubelab/component-base';
 import { type AdmissionPlugin, type Attributes, refused } from '../../contracts/admission.ts';
 import { viewAs } from '../equivalents.ts';
 import { compileProblem, conditionsHold, ExpressionInput, OutOfBudgetError } from '../expressions.ts';
-import { isExemptFromPolicies, namespaceOf } from '../matching.ts';
+import { namespaceOf } from '../matching.ts';
 import type { AdmissionMetrics } from '../metrics.ts';
 import { type CompiledValidation, compiledValidation } from './compile.ts';
 import { invocationsFor, type PolicyDeps } from './invocations.ts';
@@ -41,11 +41,12 @@ export function validatingPolicies(deps: PolicyDeps): AdmissionPlugin {
   return {
     name: 'ValidatingAdmissionPolicy',
     async validate(attributes) {
-      if (lookup.cache(ValidatingAdmissionPolicyBinding).size === 0 || isExemptFromPolicies(attributes))
-        return;
-      const policies = lookup.list(ValidatingAdmissionPolicy);
-      const bindings = lookup.list(ValidatingAdmissionPolicyBinding);
-      const { found, wrong } = await invocationsFor(attributes, policies, bindings, deps);
+      const { found, wrong } = await invocationsFor(
+        attributes,
+        ValidatingAdmissionPolicy,
+        ValidatingAdmissionPolicyBinding,
+        deps,
+      );
       const denials: Denial[] = wrong
         .filter(({ policy }) => policy.spec?.failurePolicy !== 'Ignore')
         .map(({ policy, binding, problem }) => ({ policy, binding, message: problem }));

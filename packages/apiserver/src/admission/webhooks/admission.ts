@@ -7,20 +7,22 @@ import {
 } from '@kubelab/api';
 import { jsonPatch } from '@kubelab/api/server';
 import { type Clock, errorMessage, type Random } from '@kubelab/component-base';
+import type { FeatureGates } from '@kubelab/component-base/feature-gates';
 import type { AdmissionPlugin, Attributes } from '../../contracts/admission.ts';
 import type { Authorizer } from '../../contracts/authorizer.ts';
 import type { WebhookCredentials } from '../../outbound/credentials.ts';
 import type { WebhookClient } from '../../outbound/webhook-client.ts';
 import { waitOutside } from '../../request/outside-waits.ts';
 import { changeThrough } from '../equivalents.ts';
-import { isExempt, type MatchingDeps } from '../matching.ts';
+import type { MatchingDeps } from '../matching.ts';
 import type { RejectionCause, AdmissionMetrics } from '../metrics.ts';
 import { CallError, callWebhook, Denial } from './call.ts';
-import { type Hook, hooksOf, matchingView } from './hook.ts';
+import { type Hook, hooksFor, matchingView } from './hook.ts';
 import { takeBackManagedFields, wholeObject } from './managed-fields.ts';
 
 export interface WebhookDeps extends MatchingDeps {
   readonly authorizer: Authorizer;
+  readonly features: FeatureGates;
   readonly clock: Clock;
   readonly random: Random;
   readonly webhooks: WebhookClient;
@@ -32,15 +34,16 @@ export interface WebhookDeps extends MatchingDeps {
  * Calls the mutating webhooks in sequence. Each webhook receives the object as modified by the previous
  * webhooks.
  */
-export function mutatingWebhooks(deps: WebhookDeps): AdmissionPlugin {
-  const { lookup } = deps;
+export function mutatingWebhooks(deps: WebhookDeps, staticOrder: string | undefined): AdmissionPlugin {
   return {
     name: 'MutatingAdmissionWebhook',
     async admit(attributes, round) {
-      if (lookup.cache(MutatingWebhookConfiguration).size === 0 || isExempt(attributes)) return;
+      const hooks = hooksFor(attributes, MutatingWebhookConfiguration, deps, staticOrder);
+      if (hooks.length === 0) return;
+
       const repeats = round.repeatsOf('MutatingAdmissionWebhook');
       repeats.begin(attributes.object);
-      for (const [index, hook] of hooksOf(lookup.list(MutatingWebhookConfiguration)).entries()) {
+      for (const [index, hook] of hooks.entries()) {
         const view = await matchingView(hook, attributes, { ...deps, type: 'admit' });
         if (view === undefined) continue;
         const id = `${hook.configuration}/${hook.webhook.name}`;
@@ -103,13 +106,11 @@ async function applyPatch(name: string, attributes: Attributes, patch: readonly 
 
 /** Calls all webhooks concurrently. The write is rejected if any of them denies it. */
 export function validatingWebhooks(deps: WebhookDeps): AdmissionPlugin {
-  const { lookup } = deps;
   return {
     name: 'ValidatingAdmissionWebhook',
     async validate(attributes) {
-      if (lookup.cache(ValidatingWebhookConfiguration).size === 0 || isExempt(attributes)) return;
       const wanted: [Hook, Attributes][] = [];
-      for (const hook of hooksOf(lookup.list(ValidatingWebhookConfiguration))) {
+      for (const hook of hooksFor(attributes, ValidatingWebhookConfiguration, deps)) {
         const view = await matchingView(hook, attributes, { ...deps, type: 'validating' });
         if (view !== undefined) wanted.push([hook, view]);
       }

@@ -1,10 +1,11 @@
-import type { MutatingWebhook, ValidatingWebhook } from '@kubelab/api';
+import type { KubeObject, MutatingWebhook, ResourceType, ValidatingWebhook } from '@kubelab/api';
 import { errorMessage, oncePer } from '@kubelab/component-base';
+import type { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { type Attributes, refused } from '../../contracts/admission.ts';
 import type { Authorizer } from '../../contracts/authorizer.ts';
 import { viewAs } from '../equivalents.ts';
 import { compileAll, environmentOf, conditionsHold, ExpressionInput } from '../expressions.ts';
-import { matchedAs, type MatchingDeps, namespaceOf } from '../matching.ts';
+import { byName, isExempt, isReview, matchedAs, type MatchingDeps, namespaceOf } from '../matching.ts';
 import type { AdmissionMetrics } from '../metrics.ts';
 
 export type AnyWebhook = (MutatingWebhook | ValidatingWebhook) &
@@ -15,18 +16,29 @@ export interface Hook {
   readonly webhook: AnyWebhook;
 }
 
-interface Configuration {
-  readonly metadata: { readonly name: string };
+interface Configuration extends KubeObject {
   readonly webhooks?: readonly AnyWebhook[] | undefined;
 }
 
-/** Returns all webhooks, sorted by configuration name. */
-export function hooksOf(configurations: readonly Configuration[]): Hook[] {
-  return configurations
-    .toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1))
-    .flatMap(({ metadata, webhooks }) =>
-      (webhooks ?? []).map((webhook) => ({ configuration: metadata.name, webhook })),
-    );
+/**
+ * Returns the webhooks that may apply to a request, sorted by configuration name. By default, those from
+ * files come first.
+ */
+export function hooksFor<T extends Configuration>(
+  attributes: Attributes,
+  type: ResourceType<T>,
+  { lookup, manifests, features }: MatchingDeps & { readonly features: FeatureGates },
+  staticOrder?: string,
+): Hook[] {
+  if (isReview(attributes) && features.enabled('ExcludeAdmissionWebhookVirtualResources')) return [];
+
+  const ofFiles = manifests.list(type).toSorted(byName);
+  const ofApi = isExempt(attributes) ? [] : lookup.list(type).toSorted(byName);
+  const all = staticOrder === 'StaticLast' ? [...ofApi, ...ofFiles] : [...ofFiles, ...ofApi];
+  if (staticOrder === 'ByName') all.sort(byName);
+  return all.flatMap(({ metadata, webhooks = [] }) =>
+    webhooks.map((webhook) => ({ configuration: metadata.name, webhook })),
+  );
 }
 
 const conditionsOf = oncePer((webhook: AnyWebhook) => compileAll(environmentOf({}), webhook.matchConditions));

@@ -54,15 +54,21 @@ suite('admission webhooks', () => {
       body: { metadata: { name, labels } },
     });
 
-  test('webhooks are called for reviews', async () => {
+  test('webhooks are not called for reviews, and a rule that names one causes a warning', async () => {
     const reviews = [
       { ...rules[0], apiGroups: ['authentication.k8s.io'], resources: ['selfsubjectreviews'] },
     ];
     await having('validating', [webhook({ rules: reviews })], async () => {
       hooks.respond = () => ({ allowed: false });
       const asked = await api.ask('POST /apis/authentication.k8s.io/v1/selfsubjectreviews', { body: {} });
-      assert.equal(asked.code, 400);
+      assert.equal(asked.code, 201);
     });
+
+    const body = { metadata: { name: 'a' }, webhooks: [webhook({ rules: reviews })] };
+    const { warnings } = await api.ask(`POST ${GROUP}/validatingwebhookconfigurations?dryRun=All`, { body });
+    assert.deepEqual(warnings, [
+      'webhooks[0].rules[0]: selfsubjectreviews.authentication.k8s.io is excluded from admission webhooks; this rule will have no effect',
+    ]);
   });
 
   test('a webhook gets the credentials of the user that is named after its host', async (t) => {
@@ -281,6 +287,11 @@ suite('admission webhooks', () => {
       hooks.respond = () => ({ allowed: true });
       assert.equal((await create('by-service')).code, 201);
       assert.equal(hooks.seen.at(-1)?.path, '/svc');
+
+      // Each call picks an endpoint, so the open connection to an endpoint that was removed is not used.
+      await api.ask('DELETE /apis/discovery.k8s.io/v1/namespaces/ops/endpointslices/guard-1');
+      await api.ask('GET /apis/discovery.k8s.io/v1/endpointslices');
+      assert.match(await why(), /no endpoints available for service "guard"/);
     });
   });
 

@@ -32,7 +32,7 @@ const LONG_RUNNING = ['exec', 'attach', 'portForward', 'containerLogs'];
 /** Other paths share one series, because even a client without credentials can choose them. */
 const PATHS = new Set([
   ...LONG_RUNNING,
-  ...'configz healthz logs metrics pods runningpods sockets stats'.split(' '),
+  ...'configz flagz healthz logs metrics pods runningpods sockets stats statusz'.split(' '),
 ]);
 
 /** Serves `/stats/summary` and all paths below `/metrics`. */
@@ -78,9 +78,9 @@ export class MetricsEndpoints {
   }
 
   /** Returns the metrics for a path below `/metrics/`, or undefined if the path is unknown. */
-  async text(page = ''): Promise<string | undefined> {
+  registry(page = ''): Metrics | undefined {
     const { metrics } = this.#deps;
-    return (page === '' ? metrics : metrics.findPage(page))?.text();
+    return page === '' ? metrics : metrics.findPage(page);
   }
 
   countRequest(method = 'GET', pathname = '/'): void {
