@@ -653,9 +653,6 @@ missing-without-warning:
   NodeRuntimeHandlerFeatures: cgroupNamespaces
   PersistentVolumeClaimStatus: healthStatus
   PodStatus: extraNodeAllocatableResources volumeStatuses
-  SelfSubjectAccessReviewSpec: authorizationOptions
-  SubjectAccessReviewSpec: authorizationOptions
-  TokenRequestSpec: attestations
   ResourcePoolStatusRequest: status
   ShardInfo: selector
   StorageVersion: status

@@ -35,8 +35,6 @@ test('watch events match those of Kubernetes', { skip: withoutUpstream }, async 
 
   for (const [name, group] of [...builtInGroups(), ...customGroups()])
     await t.test(name, async (each) => {
-      if ((await upstream.ask({ method: 'GET', path: group.collection })).code === 404)
-        return each.skip('this version of Kubernetes does not serve the kind');
       const facts = await Promise.all([observe(kubelab, group), observe(upstream, group)]);
       each.diagnostic(`${Object.keys(group.cases).length} cases, ${facts[1].size} facts`);
       const unknown = differencesOf(`watch ${name}`, ...facts).filter(

@@ -54,6 +54,10 @@ export interface KindRules<T extends KubeObject = KubeObject> {
    * those to subresources.
    */
   stampTimes?(object: T, now: string, old: T | undefined): void;
+  /** Whether those timestamps are defaults, which the client owns and admission sees. */
+  readonly timesAreDefaults?: boolean;
+  /** Whether a field that is dropped, because its feature gate is off, still increments the generation. */
+  readonly countsDroppedFields?: boolean;
   prepareForCreate?(object: T): void;
   /** Prepares the object for an update of the main resource, as opposed to a subresource. */
   prepareForUpdate?(object: T, old: T): void;

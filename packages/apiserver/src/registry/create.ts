@@ -10,6 +10,7 @@ import { type ApiError, errors, type FieldError, isStatus, type KubeObject, obje
 import {
   applyDefaults,
   prepareForCreate,
+  stampTimes,
   type ServedResource,
   trackCreate,
   validate,
@@ -92,6 +93,7 @@ export async function storeNew(
     });
 
   if (managedBy === 'creator') dropDuplicateOwnerReferences(call, object, 'sent');
+  defaultTimes(registry, resource, object);
   // #region admission
   applyDefaults(resource, object);
   const managedFieldsAfterAdmission = exposeManagedFields(attributes, computeManagedFields());
@@ -109,6 +111,11 @@ export async function storeNew(
     return store(claims, managedFieldsAfterAdmission());
   });
   // #endregion
+}
+
+/** Sets the defaults that need the time, such as the `timeAdded` of a device's taint. */
+export function defaultTimes({ objects }: Registry, resource: ServedResource, object: KubeObject): void {
+  if (resource.rules.timesAreDefaults === true) stampTimes(resource, object, rfc3339(objects.clock.now()));
 }
 
 /**

@@ -16,7 +16,7 @@ import type { Outcome } from '../request/messages.ts';
 import { withAllocation } from './allocator.ts';
 import { isDryRun } from './body.ts';
 import { type Call, keyOfCall } from './call.ts';
-import { addWarnings, attributesOf, rejectIfInvalid } from './create.ts';
+import { addWarnings, attributesOf, defaultTimes, rejectIfInvalid } from './create.ts';
 import { dropDuplicateOwnerReferences } from './duplicate-owners.ts';
 import { refuseDeletionMarks } from './identity.ts';
 import {
@@ -127,6 +127,7 @@ async function decide(
   checkPreconditions(call, object, current);
   const sent = takeManagedFields(object);
   applyDefaults(resource, object);
+  defaultTimes(registry, resource, object);
   keepStoredZeros(resource.schema, object, old);
   const track = () =>
     ownersAfterUpdate(resource, object, current, {
@@ -140,8 +141,10 @@ async function decide(
   dropDuplicateOwnerReferences(call, object, 'admitted');
   // Drop fields whose feature gate is disabled before `prepareForUpdate` runs. Otherwise they would count as
   // a change and increment the generation.
-  registry.gated.dropDisabled(resource, object, old);
+  const { countsDroppedFields = false } = resource.rules;
+  if (!countsDroppedFields) registry.gated.dropDisabled(resource, object, old);
   prepareForUpdate(resource, object, copyJson(old), call.subresource?.name);
+  if (countsDroppedFields) registry.gated.dropDisabled(resource, object, old);
   stampTimes(resource, object, rfc3339(registry.objects.clock.now()), old);
   const relatedKeys = allocate(object);
   const forbidden: FieldError[] = [];

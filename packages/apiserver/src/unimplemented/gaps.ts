@@ -177,6 +177,12 @@ export const GAPS: readonly Gap[] = [
 
   // Other kinds
   {
+    types: ['SelfSubjectAccessReviewSpec', 'SubjectAccessReviewSpec'],
+    fields: ['authorizationOptions'],
+    instead: 'decisions are never conditional',
+  },
+  { types: ['TokenRequestSpec'], fields: ['attestations'], instead: 'the request is rejected' },
+  {
     types: ['DeploymentSpec', 'JobSpec'],
     fields: ['scheduling'],
     instead: 'each pod is scheduled on its own',

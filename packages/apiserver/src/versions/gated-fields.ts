@@ -14,10 +14,13 @@ export interface GatedField {
 }
 
 /**
- * Validation rejects these gates' fields instead. Dropping them would run a pod with less isolation than it
- * asks for.
+ * Of these gates' fields, only the listed values are dropped, and validation rejects the others. Dropping those
+ * would run a pod with less isolation than it asks for.
  */
-const NEVER_DROPPED = new Set(['NetworkIsolatedPods', 'SecurityProfileOCI']);
+const DROPPED_VALUES = new Map<string, readonly unknown[]>([
+  ['NetworkIsolatedPods', ['Default']],
+  ['SecurityProfileOCI', []],
+]);
 
 /** Returns the fields below a definition that need a gate which is disabled. */
 export function disabledFields(
@@ -35,7 +38,7 @@ export function disabledFields(
   return [...fields].flatMap(([key, field]) => {
     // A gate that is not known has been removed, because its feature is always on.
     const off = gates?.[key]?.find((gate) => gate in KNOWN_FEATURES && !features.enabled(gate as Feature));
-    if (off !== undefined && !NEVER_DROPPED.has(off)) return [{ path: [key], gate: off }];
+    if (off !== undefined) return [{ path: [key], gate: off }];
     return below(field).map(({ path, gate }) => ({ path: [key, ...path], gate }));
   });
 }
@@ -44,12 +47,18 @@ export function disabledFields(
 export function dropFields(fields: readonly GatedField[], object: object, old: object | undefined): void {
   for (const { path, gate } of fields) {
     if (!visit(object, path)) continue;
-    if (!fields.some((other) => other.gate === gate && visit(old, other.path))) visit(object, path, true);
+    if (fields.some((other) => other.gate === gate && visit(old, other.path))) continue;
+    visit(object, path, (value) => DROPPED_VALUES.get(gate)?.includes(value) ?? true);
   }
 }
 
-/** Reports whether any field that matches the path is set. With `removes`, those fields are also removed. */
-function visit(value: unknown, path: readonly string[], removes = false, depth = 0): boolean {
+/** Reports whether any field that matches the path is set. Removes those for which `removes` is true. */
+function visit(
+  value: unknown,
+  path: readonly string[],
+  removes?: (value: unknown) => boolean,
+  depth = 0,
+): boolean {
   const segment = path[depth];
   if (segment === undefined || typeof value !== 'object' || value === null) return false;
   if (segment === '*') {
@@ -60,6 +69,6 @@ function visit(value: unknown, path: readonly string[], removes = false, depth =
   if (!isObject(value) || value[segment] === undefined) return false;
   if (depth < path.length - 1) return visit(value[segment], path, removes, depth + 1);
   // oxlint-disable-next-line typescript/no-dynamic-delete -- the field's name comes from the schema
-  if (removes) delete value[segment];
+  if (removes?.(value[segment])) delete value[segment];
   return true;
 }

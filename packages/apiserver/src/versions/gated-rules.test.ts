@@ -1,6 +1,7 @@
 import { deepEqual, equal, match } from 'node:assert/strict';
 import { test } from 'node:test';
 import { Harness } from '../testing/harness.ts';
+import { SAMPLES } from '../testing/samples.ts';
 
 const template = {
   metadata: { labels: { app: 'db' } },
@@ -112,6 +113,31 @@ test('values that need a feature gate are only accepted while it is enabled', as
 
   const blind = await on.ask(`POST ${autoscalers}`, { body: autoscaler('Resource') });
   match(blind.json.message, /spec\.metrics: Forbidden: must specify at least one Object or External metric/);
+});
+
+test('podNetwork: Default is dropped, and the client owns the default time of a taint', async (t) => {
+  const api = await start(t, []);
+  const spec = {
+    ...statefulSet.spec,
+    template: { ...template, spec: { ...template.spec, podNetwork: 'Default' } },
+  };
+  equal((await api.make(sets, { ...statefulSet, spec })).spec.template.spec.podNetwork, undefined);
+
+  const body = { metadata: { name: 'r' }, spec: { taint: { key: 'k', effect: 'NoSchedule' } } };
+  const { metadata } = await api.make('/apis/resource.k8s.io/v1/devicetaintrules', body);
+  deepEqual(metadata.managedFields[0].fieldsV1['f:spec']['f:taint']['f:timeAdded'], {});
+});
+
+test("a dropped field increments a ResourceSlice's generation, as in Kubernetes", async (t) => {
+  const api = await start(t, []);
+  const path = '/apis/resource.k8s.io/v1/resourceslices';
+  const slice = await api.make(path, {
+    metadata: { name: 's' },
+    ...SAMPLES['resourceslices.resource.k8s.io'],
+  });
+  const body = { ...slice, spec: { ...slice.spec, partitionTypeAttribute: 'a' } };
+  const { json } = await api.ask(`PUT ${path}/s`, { body });
+  deepEqual([json.spec, json.metadata.generation], [slice.spec, 2]);
 });
 
 test('names of Services may begin with a digit', async (t) => {

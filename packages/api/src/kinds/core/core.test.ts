@@ -8,6 +8,7 @@ import { findResource } from '../../scheme.ts';
 import { applyDefaults, prepareForCreate, prepareForUpdate, stampTimes } from '../../steps/prepare.ts';
 import { validate, warningsFor } from '../../steps/validate.ts';
 import { pullPolicyOf } from '../shared/pod-template/defaults.ts';
+import { podQuota } from './pod/quota.ts';
 
 const [CREATED, NOW] = ['2026-01-01T00:00:00Z', '2026-02-02T00:00:00Z'];
 
@@ -312,6 +313,15 @@ test('pod-level limits default to the sum of the containers only if every contai
 test('empty pod-level resources leave the QoS class to the containers', () => {
   const { object } = write<Pod>('pods', pod({ ...limited({ cpu: '1', memory: '1Gi' }), resources: {} }));
   assert.equal(object.status?.qosClass, 'Guaranteed');
+});
+
+test('a quota is charged the larger pod-level amount until a resize has taken effect', () => {
+  const resizing = pod(
+    { resources: { requests: { cpu: '1' } } },
+    { status: { resources: { requests: { cpu: '2' } } } },
+  );
+  const { object } = write<Pod>('pods/status', resizing, resizing);
+  assert.equal(podQuota.usage?.(object, 0)['requests.cpu'], '2');
 });
 
 test('an update that omits the pod-level resources keeps them', () => {

@@ -12,6 +12,7 @@ const CONDITIONS_MAX = 8;
 export const deviceTaintRuleRules: KindRules<DeviceTaintRule> = {
   desiredState: ({ spec }) => spec,
   stampTimes: stampTaint,
+  timesAreDefaults: true,
   allowsUnconditionalUpdate: false,
   statusIgnores: CLIENT_METADATA,
   validate: validateDeviceTaintRule,

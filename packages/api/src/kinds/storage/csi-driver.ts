@@ -47,6 +47,7 @@ function defaultCsiDriver(driver: CSIDriver): void {
   spec.fsGroupPolicy ??= 'ReadWriteOnceWithFSType';
   spec.requiresRepublish ??= false;
   spec.seLinuxMount ??= false;
+  spec.preventPodSchedulingIfMissing ??= false;
   if ((spec.volumeLifecycleModes ?? []).length === 0) spec.volumeLifecycleModes = ['Persistent'];
 }
 

@@ -67,7 +67,11 @@ function podTotal({ spec, status }: SeenPod, side: Side): MutableResourceList {
     if (isSidecar(container)) sidecars = own;
     starting = maxOfLists(starting, own);
   }
-  const total = { ...maxOfLists(addLists(running, sidecars), starting), ...spec.resources?.[side] };
+  const total = maxOfLists(addLists(running, sidecars), starting);
+  // The same applies to a resize of the pod-level resources.
+  const ofPod = maxOfLists(spec.resources?.[side], status?.resources?.[side]);
+  for (const [name, amount] of Object.entries(ofPod))
+    if (spec.resources?.[side]?.[name] !== undefined) total[name] = amount;
   return addLists(total, spec.overhead);
 }
 

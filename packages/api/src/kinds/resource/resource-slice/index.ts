@@ -9,6 +9,8 @@ export const resourceSliceRules: KindRules<ResourceSlice> = {
   stampTimes: ({ spec }, now) => {
     for (const { taints } of spec?.devices ?? []) for (const taint of taints ?? []) taint.timeAdded ??= now;
   },
+  timesAreDefaults: true,
+  countsDroppedFields: true,
   validate: validateResourceSlice,
   warnings: driverWarnings,
   deletion: { answersWithObject: true },

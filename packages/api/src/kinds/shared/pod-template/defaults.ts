@@ -25,8 +25,6 @@ export function defaultPodSpec(spec: PodSpec): void {
   spec.securityContext ??= {};
   spec.terminationGracePeriodSeconds ??= 30;
   spec.schedulerName ||= 'default-scheduler';
-  // Without the NetworkIsolatedPods feature, upstream drops this value and rejects the others.
-  if (spec.podNetwork === 'Default') delete spec.podNetwork;
   mirrorServiceAccount(spec);
   for (const container of allContainers(spec)) defaultContainer(container);
   for (const volume of spec.volumes ?? []) defaultVolume(volume);

@@ -217,7 +217,7 @@ function* validateHostnameOverride(spec: PodSpec, path: string): Errors {
 
 function* validatePodNetwork({ podNetwork, hostNetwork }: PodSpec, path: string): Errors {
   const error = forbidden(path, 'the NetworkIsolatedPods feature gate is disabled');
-  yield* ratcheted(unlessEnabled('NetworkIsolatedPods', [error]));
+  if (podNetwork !== 'Default') yield* ratcheted(unlessEnabled('NetworkIsolatedPods', [error]));
   if (hostNetwork === true) yield forbidden(path, 'may not be set when hostNetwork is true');
   yield* optionalOneOf(path, podNetwork, ['Default', 'Isolated']);
 }
