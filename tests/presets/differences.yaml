@@ -78,6 +78,7 @@
     - ClusterRole kubeadm:get-nodes*
     - ClusterRoleBinding kubeadm:*for Group system:bootstrappers:*
     - ClusterRoleBinding kubeadm:*for Group system:nodes
+    - ClusterRoleBinding kubeadm:apiserver-kubelet-client*
     - kubeconfig /etc/kubernetes/*
 
 - in: [minikube, docker-desktop]

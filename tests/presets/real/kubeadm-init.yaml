@@ -1,10 +1,11 @@
-# Written by record-kubeadm.ts with kubeadm v1.34.3.
+# Written by record-kubeadm.ts with kubeadm v1.38.0.
 - "ClusterRole kubeadm:get-nodes: get nodes"
 - "ClusterRole system:coredns: list,watch endpoints"
 - "ClusterRole system:coredns: list,watch endpointslices"
 - "ClusterRole system:coredns: list,watch namespaces"
 - "ClusterRole system:coredns: list,watch pods"
 - "ClusterRole system:coredns: list,watch services"
+- "ClusterRoleBinding kubeadm:apiserver-kubelet-client: system:kubelet-api-admin for User kube-apiserver-kubelet-client"
 - "ClusterRoleBinding kubeadm:get-nodes: kubeadm:get-nodes for Group system:bootstrappers:kubeadm:default-node-token"
 - "ClusterRoleBinding kubeadm:kubelet-bootstrap: system:node-bootstrapper for Group system:bootstrappers:kubeadm:default-node-token"
 - "ClusterRoleBinding kubeadm:node-autoapprove-bootstrap: system:certificates.k8s.io:certificatesigningrequests:nodeclient for Group system:bootstrappers:kubeadm:default-node-token"

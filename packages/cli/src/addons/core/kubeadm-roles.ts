@@ -1,4 +1,7 @@
-/** The RBAC objects with which kubeadm lets nodes join. kubelab's own tokens are in another group. Pure. */
+/**
+ * The RBAC objects that kubeadm creates, mostly to let nodes join. kubelab's own tokens are in another group.
+ * Pure.
+ */
 import { ClusterRole, ClusterRoleBinding, Role, RoleBinding } from '@kubelab/api';
 import { BOOTSTRAPPED, NAMESPACE } from './kubeadm-workloads.ts';
 
@@ -6,6 +9,7 @@ const RBAC = 'rbac.authorization.k8s.io';
 const CSR = 'system:certificates.k8s.io:certificatesigningrequests';
 const JOINING = { apiGroup: RBAC, kind: 'Group', name: 'system:bootstrappers:kubeadm:default-node-token' };
 const NODES = { ...JOINING, name: 'system:nodes' };
+const API_SERVER = { apiGroup: RBAC, kind: 'User', name: 'kube-apiserver-kubelet-client' };
 const ANONYMOUS = { apiGroup: RBAC, kind: 'User', name: 'system:anonymous' };
 
 /** Each role, and its binding of the same name, lets these subjects read one ConfigMap. */
@@ -17,6 +21,7 @@ const READERS = [
 ] as const;
 
 const CLUSTER_BINDINGS = [
+  ['kubeadm:apiserver-kubelet-client', 'system:kubelet-api-admin', API_SERVER],
   ['kubeadm:get-nodes', 'kubeadm:get-nodes', JOINING],
   ['kubeadm:kubelet-bootstrap', 'system:node-bootstrapper', JOINING],
   ['kubeadm:node-autoapprove-bootstrap', `${CSR}:nodeclient`, JOINING],
