@@ -59,11 +59,11 @@ async function startNode(t: TestContext) {
   });
   return {
     client,
-    async restart() {
+    restart: async () => {
       await kubelet.stop();
       kubelet = await start();
     },
-    async addPod(name: string, ...sources: VolumeProjection[]) {
+    addPod: async (name: string, ...sources: VolumeProjection[]) => {
       const volumes = [{ name: 'v', projected: { sources } }];
       const pod = await client.create(
         Pod,
