@@ -20,7 +20,7 @@ function problems(plural: string, name: string, spec: object, status?: object): 
   return found.map(fieldErrorMessage).join('\n');
 }
 
-function certificate(isCa: boolean): string {
+function certificate(isCa: boolean, ...more: string[]): string {
   const extension = `basicConstraints=critical,CA:${isCa ? 'TRUE' : 'FALSE'}`;
   const words = [
     'req',
@@ -33,7 +33,7 @@ function certificate(isCa: boolean): string {
     '-subj',
     '/CN=x',
   ];
-  return execFileSync('openssl', [...words, '-keyout', '/dev/null', '-addext', extension], {
+  return execFileSync('openssl', [...words, '-keyout', '/dev/null', '-addext', extension, ...more], {
     encoding: 'utf8',
     stdio: ['ignore', 'pipe', 'ignore'],
   });
@@ -45,6 +45,7 @@ test("a ClusterTrustBundle's name must start with its signer name, and its CAs m
   const ca = certificate(true);
   assert.equal(of('example.com:signer:main', 'example.com/signer', ca), '');
   assert.equal(of('main', undefined, ca), '');
+  assert.equal(of('main', undefined, certificate(true, '-addext', 'keyUsage=digitalSignature')), '');
   assert.match(of('main', 'example.com/signer', ca), /must be named with prefix example.com:signer:/);
   assert.match(of('a:b', undefined, ca), /without signer name must not have ":" in its name/);
   assert.match(of('main', undefined, ''), /at least one trust anchor must be provided/);

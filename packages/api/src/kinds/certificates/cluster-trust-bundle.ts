@@ -3,9 +3,9 @@ import { invalid, tooLong } from '../../field-errors.ts';
 import type { ClusterTrustBundle } from '../../generated/types.ts';
 import type { KindRules } from '../../kind-rules.ts';
 import { pathSegmentErrors } from '../../names.ts';
-import { certificateOfDer } from '../../x509/certificate.ts';
+import { certificateOfDer, hasCaBit } from '../../x509/certificate.ts';
 import { type PemBlock, pemBlocks } from '../../x509/pem.ts';
-import { because, type Errors, immutable } from '../shared/checks.ts';
+import { because, type Errors, unchanged } from '../shared/checks.ts';
 import { trustBundleNameErrors, validateSignerName } from '../shared/signer-names.ts';
 import { columns, NONE } from '../shared/table.ts';
 import { signerFields } from './fields.ts';
@@ -33,7 +33,7 @@ function* validateClusterTrustBundle(
   yield* because('metadata.name', metadata.name, trustBundleNameErrors(metadata.name, spec.signerName));
   if (spec.signerName) yield* validateSignerName('spec.signerName', spec.signerName);
   if (spec.trustBundle !== old?.spec.trustBundle) yield* validateTrustBundle(spec.trustBundle);
-  if (old !== undefined) yield* immutable('spec.signerName', spec.signerName, old.spec.signerName);
+  if (old !== undefined) yield* unchanged('spec.signerName', spec.signerName, old.spec.signerName);
 }
 
 function* validateTrustBundle(text = ''): Errors {
@@ -65,5 +65,5 @@ function anchorProblem({ type, hasHeaders, bytes }: PemBlock): string | undefine
   if (hasHeaders) return 'has PEM block headers';
   const certificate = attempt(() => certificateOfDer(bytes));
   if (certificate === undefined) return 'does not parse as X.509';
-  return certificate.ca ? undefined : 'does not have the CA bit set';
+  return hasCaBit(certificate) ? undefined : 'does not have the CA bit set';
 }

@@ -30,12 +30,10 @@ export function* validateUserAnnotations(
   annotations: Record<string, string> | undefined,
   field: string,
 ): Errors {
-  const wrong = [...validateAnnotations(annotations, field)];
-  yield* wrong;
-  if (wrong.length > 0) return;
   for (const key of Object.keys(annotations ?? {}))
-    if (!key.includes('/'))
+    if (!key.includes('/') && qualifiedNameErrors(key.toLowerCase()).length === 0)
       yield invalid(field, key.toLowerCase(), 'must be a domain-prefixed key (such as "acme.io/foo")');
+  yield* validateAnnotations(annotations, field);
 }
 
 export function* validateLabelSelector(selector: LabelSelector | undefined, path: string): Errors {

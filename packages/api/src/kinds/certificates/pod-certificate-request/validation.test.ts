@@ -52,6 +52,10 @@ suite('PodCertificateRequest spec', () => {
       of({ unverifiedUserAnnotations: { a: '' } }),
       'spec.unverifiedUserAnnotations: Invalid value: "a": must be a domain-prefixed key (such as "acme.io/foo")',
     );
+    assert.match(
+      of({ unverifiedUserAnnotations: { a: '', 'b c/d': '' } }),
+      /domain-prefixed.*\n.*prefix part/,
+    );
   });
 
   test('stubPKCS10Request must be a valid, self-signed PKCS#10 request', () => {

@@ -60,8 +60,8 @@ function* validateSpec(spec: PodCertificateRequestSpec): Errors {
 }
 
 /**
- * Validates the public key, which normally arrives in a self-signed PKCS #10 request. v1beta1 also accepts the
- * bare key, with a signature of the pod's UID.
+ * Validates the public key, which normally arrives in a self-signed PKCS #10 request. v1beta1 also accepts
+ * the bare key, with a signature of the pod's UID.
  */
 function* validateKey(spec: PodCertificateRequestSpec): Errors {
   const request = bytesOf(spec.stubPKCS10Request);
