@@ -481,7 +481,8 @@ kubelet:
   NodeStatus: addresses allocatable capacity conditions daemonEndpoints declaredFeatures features images nodeInfo runtimeHandlers
     volumesInUse
   NodeSystemInfo: architecture bootID containerRuntimeVersion kernelVersion kubeProxyVersion kubeletVersion machineID operatingSystem
-    osImage runningInUserNamespace systemUUID
+    osImage runningInUserNamespace swap systemUUID
+  NodeSwapStatus: capacity
   ObjectFieldSelector: fieldPath
   PodCondition: lastTransitionTime message observedGeneration reason status type
   PodDNSConfig: options searches
@@ -527,14 +528,14 @@ kubelet/optional/certificates:
 
 kubelet/optional/csi:
   CSIDriverSpec: attachRequired fsGroupPolicy podInfoOnMount requiresRepublish serviceAccountTokenInSecrets tokenRequests
-    volumeLifecycleModes
+    nodeAllocatableUpdatePeriodSeconds volumeLifecycleModes
   CSIPersistentVolumeSource: driver fsType nodeExpandSecretRef nodePublishSecretRef nodeStageSecretRef readOnly volumeAttributes
     volumeHandle
   CSIVolumeSource: driver fsType nodePublishSecretRef readOnly volumeAttributes
   SecretReference: name namespace
   StorageV1TokenRequest: audience expirationSeconds
   VolumeAttachmentStatus: attachError attached attachmentMetadata
-  VolumeError: message
+  VolumeError: errorCode message
 
 kubelet/optional/devices:
   CoreV1ResourceClaim: name request
@@ -643,7 +644,6 @@ missing-without-warning:
   DeleteOptions: ignoreStoreReadErrorWithClusterBreakingPotential
   Info: emulationMajor emulationMinor minCompatibilityMajor minCompatibilityMinor
   ListMeta: shardInfo
-  NodeSystemInfo: swap
   PodGroup: status
   CompositePodGroup: status
   EvictionRequest: status
@@ -657,7 +657,6 @@ missing-without-warning:
   ShardInfo: selector
   StorageVersion: status
   SubjectAccessReviewStatus: conditionalDecision evaluationError
-  VolumeError: errorCode
   VolumeMountStatus: volumeStatus
 
 stored-for-others:

@@ -1,6 +1,8 @@
 import { servingFlags } from '@kubelab/client';
-import type { Flags, FlagSpecs } from '@kubelab/component-base';
+import type { FlagSpecs, Flags } from '@kubelab/component-base';
 import { DEFAULT_POD_CIDRS, DEFAULT_SERVICE_CIDRS } from '@kubelab/component-base/default-networks';
+import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
+import { nodePortAddressesProblem } from './core/node-port-addresses.ts';
 
 export const flags = {
   kubeconfig: { type: 'string', required: true, description: 'the kubeconfig file for the API server' },
@@ -18,6 +20,12 @@ export const flags = {
     default: 'rr',
     description:
       'the scheduling algorithm in ipvs mode, such as rr (round robin), lc (least connections) or sh (source hashing)',
+  },
+  'nodeport-addresses': {
+    type: 'list',
+    default: [],
+    check: nodePortAddressesProblem,
+    description: "the node's addresses on which node ports are open: CIDRs, primary, localhost or all",
   },
   'network-policies': { type: 'boolean', default: true, description: 'also enforce NetworkPolicies' },
   'other-cni': {
@@ -56,6 +64,7 @@ export const flags = {
     description:
       'IP:PORT for /metrics and /proxyMode over plain HTTP, without authentication; nodes use 127.0.0.1:10249',
   },
+  ...featureGatesFlag,
   ...servingFlags(10_249),
 } as const satisfies FlagSpecs;
 

@@ -2,10 +2,12 @@ import { readFile } from 'node:fs/promises';
 import { configReader, createEventRecorder, serveSecurely } from '@kubelab/client';
 import type { ComponentOptions } from '@kubelab/component-base';
 import { ifMissing } from '@kubelab/component-base/errors';
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { type IpFamily, ipFamilyOf, ofFamily, splitList } from '@kubelab/component-base/ip';
 import { Announcer } from './announcer.ts';
 import { forgetUdp, setTcpTimeouts } from './conntrack.ts';
 import { toolPrefix } from './core/iptables.ts';
+import { nodePortAddresses } from './core/node-port-addresses.ts';
 import { connect } from './deps.ts';
 import { flags, type ProxyFlags } from './flags.ts';
 import { HealthServer } from './health-server.ts';
@@ -32,6 +34,7 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
     renamed: {
       'clientConnection.kubeconfig': 'kubeconfig',
       mode: 'proxy-mode',
+      nodePortAddresses: 'nodeport-addresses',
       'ipvs.scheduler': 'ipvs-scheduler',
       'conntrack.tcpEstablishedTimeout': 'conntrack-tcp-timeout-established',
       'conntrack.tcpCloseWaitTimeout': 'conntrack-tcp-timeout-close-wait',
@@ -42,9 +45,14 @@ export const kubeProxy: ComponentOptions<typeof flags> = {
   async start(context) {
     const { flags, log, clock, metrics, signal, onStop } = context;
     // 1. Choose a mode for each IP family.
+    const gates = new FeatureGates(flags['feature-gates']);
     const chosen = [];
     for (const family of splitList(flags['service-cluster-ip-range']).map(ipFamilyOf)) {
-      const settings = await settingsOf(family, flags);
+      const settings = {
+        ...(await settingsOf(family, flags)),
+        ...nodePortAddresses(flags['nodeport-addresses'], flags['node-ip'], family),
+        closesLocalhost: !gates.enabled('KubeProxyNFTablesLocalhostNodePorts'),
+      };
       chosen.push({ settings, mode: await chooseMode(flags, settings, { clock, log }) });
     }
 

@@ -4,7 +4,10 @@
  *
  * In Kubernetes: `createProxier` in cmd/kube-proxy/app/server_linux.go. It no longer has a userspace mode.
  */
+
+import type { ServicePort } from '@kubelab/api/service-ports';
 import { UsageError } from '@kubelab/component-base';
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import {
   compileIptables,
   HOOKS,
@@ -17,9 +20,8 @@ import {
 import { IPVS_SCHEDULERS, PROXY_MODES } from './core/mode-names.ts';
 import { compileRules, type ProxySettings, TABLES } from './core/nftables.ts';
 import { changeScript } from './core/port-changes.ts';
-import { compileRelays, type Relays } from './core/relays.ts';
+import { compileRelays, localhostRelays, type Relays } from './core/relays.ts';
 import { fullScript } from './core/ruleset.ts';
-import type { ServicePort } from '@kubelab/api/service-ports';
 import type { NodeDeps } from './deps.ts';
 import type { ProxyFlags } from './flags.ts';
 import { ipvsMode, nodeNetworks } from './ipvs.ts';
@@ -39,7 +41,7 @@ type ModeDeps = Pick<NodeDeps, 'clock' | 'log'>;
  * never chosen automatically.
  */
 export async function chooseMode(
-  flags: Pick<ProxyFlags, 'proxy-mode' | 'ipvs-scheduler' | 'node-ip'>,
+  flags: Pick<ProxyFlags, 'proxy-mode' | 'ipvs-scheduler' | 'node-ip' | 'feature-gates'>,
   settings: ProxySettings,
   deps: ModeDeps,
 ): Promise<ProxyMode> {
@@ -55,19 +57,27 @@ export async function chooseMode(
       `--ipvs-scheduler=${scheduler} is not known`,
       `use one of ${IPVS_SCHEDULERS.join(', ')}`,
     );
+  if (requested === 'ipvs' && !new FeatureGates(flags['feature-gates']).enabled('KubeProxyIPVS'))
+    throw new UsageError('--proxy-mode=ipvs needs the feature gate KubeProxyIPVS', 'use nftables');
+
+  const userspace = () => {
+    if (settings.nodePortRanges !== undefined)
+      throw new Error('--nodeport-addresses is not supported in userspace mode');
+    return userspaceMode({ ...deps, family });
+  };
   if (requested === 'iptables') return iptablesMode(settings);
-  if (requested === 'userspace') return userspaceMode({ ...deps, family });
+  if (requested === 'userspace') return userspace();
   const missing = await missingExpressions(family);
   if (missing.length === 0)
     return requested === 'ipvs'
       ? ipvsMode({ ...settings, scheduler, nodeNetworks: nodeNetworks(flags['node-ip'], family) })
-      : nftablesMode(settings, applyScript);
+      : withLocalhost(nftablesMode(settings, applyScript), settings, deps);
   const message = `Services need nftables expressions that this machine lacks: ${missing.join('; ')}`;
   if (requested !== '') throw new Error(message);
   deps.log.warn(message);
   return (await acceptsRule(toolPrefix(settings), REQUIRED_EXTENSIONS))
     ? iptablesMode(settings)
-    : userspaceMode({ ...deps, family });
+    : userspace();
 }
 
 export function nftablesMode(
@@ -85,6 +95,25 @@ export function nftablesMode(
           : changeScript(table, before, after, settings);
       if (script !== '') await run(script);
     },
+  };
+}
+
+/** Adds relays for the node ports on `::1`, if they are wanted. */
+export function withLocalhost(
+  mode: ProxyMode<readonly ServicePort[]>,
+  { relaysLocalhost, closesLocalhost }: ProxySettings,
+  deps: ModeDeps,
+): ProxyMode<readonly ServicePort[]> {
+  if (!relaysLocalhost || closesLocalhost) return mode;
+
+  const proxy = new UserspaceProxy({ ...deps, family: 'IPv6' });
+  return {
+    ...mode,
+    async apply(before, after) {
+      await mode.apply(before, after);
+      await proxy.apply(localhostRelays([]), localhostRelays(after));
+    },
+    stop: () => proxy.stop(),
   };
 }
 
@@ -114,7 +143,7 @@ export function userspaceMode(deps: ModeDeps & Pick<ProxySettings, 'family'>): P
   const proxy = new UserspaceProxy(deps);
   return {
     name: 'userspace',
-    compile: (ports) => compileRelays(ports, deps.family),
+    compile: (ports) => compileRelays(ports, deps.family === 'IPv6' ? '::' : '0.0.0.0'),
     apply: (before, after) => proxy.apply(before, after),
     stop: () => proxy.stop(),
   };

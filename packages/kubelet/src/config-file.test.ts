@@ -124,3 +124,31 @@ test("/configz shows the kubelet's flags as KubeletConfiguration fields, and omi
   });
   assert.doesNotMatch(JSON.stringify(shown), /secret/);
 });
+
+test('settings for memory, CPU, restarts and shutdown are read, checked and shown', () => {
+  const read = (fields: object) => {
+    const { values, ignored } = readKubeletConfig(
+      JSON.stringify({ kind: 'KubeletConfiguration', ...fields }),
+    );
+    assert.deepEqual(ignored, []);
+    return parseFlags(kubeletFlags, {
+      argv: ['--kubeconfig=k', '--node-ip=::1', '--client-ca-file=c'],
+      file: values,
+    });
+  };
+  const fields = {
+    cpuCFSQuotaPeriod: '20ms',
+    crashLoopBackOff: { maxContainerRestartPeriod: '2s' },
+    defaultPodSysctls: { 'net.core.somaxconn': '1024' },
+    memoryReservationPolicy: 'TieredReservation',
+    memorySwap: { swapBehavior: 'LimitedSwap' },
+    memoryThrottlingFactor: 0.8,
+  };
+  assert.partialDeepStrictEqual(kubeletConfiguration(read(fields), {}), fields);
+  const groups = { shutdownGracePeriodByPodPriority: [{ priority: 10, shutdownGracePeriodSeconds: 5 }] };
+  assert.deepEqual(read(groups)['shutdown-grace-period-by-pod-priority'], ['10=5']);
+
+  assert.throws(() => read({ cpuCFSQuotaPeriod: '2s' }), /between 1ms and 1s/);
+  assert.throws(() => read({ memoryThrottlingFactor: 1.5 }), /at most 1/);
+  assert.throws(() => read({ memoryReservationPolicy: 'Hard' }), /must be one of/);
+});

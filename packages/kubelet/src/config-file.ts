@@ -6,7 +6,7 @@ import type { Taint } from '@kubelab/api';
 import { configReader } from '@kubelab/client';
 import type { FlagValue } from '@kubelab/component-base';
 import { goDuration } from './core/backoff.ts';
-import { type KubeletFlags, kubeletFlags, type KubeletFlagSpec } from './flags.ts';
+import { type KubeletFlagSpec, type KubeletFlags, kubeletFlags } from './flags.ts';
 
 type Amounts = Readonly<Record<string, string>>;
 
@@ -34,6 +34,9 @@ export const readKubeletConfig = configReader({
       Object.entries(headers).flatMap(([name, values]) => values.map((value) => `${name}:${value}`)),
     'register-with-taints': (taints: readonly Taint[]) =>
       taints.map(({ key, value = '', effect }) => `${key}=${value}:${effect}`),
+    'shutdown-grace-period-by-pod-priority': (
+      groups: readonly { readonly priority?: number; readonly shutdownGracePeriodSeconds?: number }[],
+    ) => groups.map(({ priority = 0, shutdownGracePeriodSeconds: seconds = 0 }) => `${priority}=${seconds}`),
     'reserved-memory': (nodes: readonly { readonly numaNode: number; readonly limits: Amounts }[]) =>
       nodes.map(({ numaNode, limits }) => `${numaNode}:${joined(limits, '=').join()}`).join(';'),
     // For these flags, an empty or zero value is passed on, because it differs from the default.
@@ -64,7 +67,13 @@ export function kubeletConfiguration(
 ): Readonly<Record<string, unknown>> {
   const gates = Object.entries(pairs(flags['feature-gates'], '='));
   return {
-    ...Object.fromEntries(FIELDS.map(({ field, flag, type }) => [field, shown(field, type, flags[flag])])),
+    ...Object.fromEntries(
+      FIELDS.map(({ field, flag, type }) => {
+        const [outer, inner] = field.split('.');
+        const value = shown(field, type, flags[flag]);
+        return [outer, inner === undefined ? value : { [inner]: value }];
+      }),
+    ),
     enableServer: true,
     serverTLSBootstrap: flags['tls-cert-file'] === undefined,
     authentication: {

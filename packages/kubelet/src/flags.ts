@@ -5,7 +5,7 @@
  * In Kubernetes: `KubeletFlags` and `AddKubeletConfigFlags` in cmd/kubelet/app/options/options.go.
  */
 import { quantityValue } from '@kubelab/api/quantity';
-import type { FlagSpec, Flags } from '@kubelab/component-base';
+import { type FlagSpec, type Flags, parseDuration } from '@kubelab/component-base';
 import { DEFAULT_CLUSTER_DOMAIN, DEFAULT_POD_CIDRS } from '@kubelab/component-base/default-networks';
 import { featureGatesFlag } from '@kubelab/component-base/feature-gates';
 import { EVICTION_HARD_DEFAULT } from './core/eviction-thresholds.ts';
@@ -26,6 +26,17 @@ export const KEY_ALGORITHMS = [
   'ML-DSA-65',
   'ML-DSA-87',
 ];
+
+const oneOf =
+  (...known: readonly string[]) =>
+  ([value = '']: readonly string[]) =>
+    known.includes(value) ? undefined : `must be one of ${known.join(', ')}`;
+const between =
+  (low: string, high: string) =>
+  ([text = '']: readonly string[]) => {
+    const [ms = 0, lowMs = 0, highMs = 0] = [text, low, high].map(parseDuration);
+    return ms >= lowMs && ms <= highMs ? undefined : `must be between ${low} and ${high}`;
+  };
 
 export const kubeletFlags = {
   'config-dir': {
@@ -212,6 +223,43 @@ export const kubeletFlags = {
     type: 'list',
     default: [],
     description: 'the cgroup controllers that the node lacks, cpu or memory; their limits are not enforced',
+  },
+  'cpu-cfs-quota-period': {
+    type: 'duration',
+    default: 100,
+    field: 'cpuCFSQuotaPeriod',
+    check: between('1ms', '1s'),
+    description: 'the period over which CPU limits are enforced',
+  },
+  'memory-throttling-factor': {
+    type: 'number',
+    field: 'memoryThrottlingFactor',
+    check: ([factor]) =>
+      Number(factor) > 0 && Number(factor) <= 1 ? undefined : 'must be above 0 and at most 1',
+    description:
+      'on cgroup v2, throttle a container at this fraction of the way from its memory request to its limit',
+  },
+  'memory-reservation-policy': {
+    type: 'string',
+    default: 'None',
+    field: 'memoryReservationPolicy',
+    check: oneOf('None', 'TieredReservation'),
+    description: 'None, or TieredReservation: on cgroup v2, requested memory is protected from reclaim',
+  },
+  'swap-behavior': {
+    type: 'string',
+    default: 'NoSwap',
+    field: 'memorySwap.swapBehavior',
+    check: oneOf('NoSwap', 'LimitedSwap'),
+    description:
+      'NoSwap, or LimitedSwap: on cgroup v2, Burstable containers get swap in proportion to their memory requests',
+  },
+  'max-container-restart-period': {
+    type: 'duration',
+    default: 300_000,
+    field: 'crashLoopBackOff.maxContainerRestartPeriod',
+    check: between('1s', '5m'),
+    description: 'the longest delay before a crash-looping container is restarted',
   },
   'seccomp-default': {
     type: 'boolean',
@@ -482,6 +530,14 @@ export const kubeletFlags = {
     field: 'shutdownGracePeriodCriticalPods',
     description:
       'the part of --shutdown-grace-period that is reserved for critical pods, which terminate last',
+  },
+  'shutdown-grace-period-by-pod-priority': {
+    type: 'list',
+    default: [],
+    check: (pairs) =>
+      pairs.every((pair) => /^-?\d+=\d+$/.test(pair)) ? undefined : 'expected priority=seconds',
+    description:
+      'in place of --shutdown-grace-period, the seconds for the pods from each priority upwards, such as 0=30,1000=10',
   },
 
   // Garbage collection

@@ -32,7 +32,7 @@ import { NodeReporter } from './node/node-reporter.ts';
 import { podCgroups } from './node/pod-cgroups.ts';
 import { ObjectStore } from './objects/object-store.ts';
 import { TokenManager } from './objects/token-manager.ts';
-import type { OptionalPart } from './optional/part.ts';
+import { hasExclusiveCpus, type OptionalPart } from './optional/part.ts';
 import { loadOptionalParts } from './optional/parts.ts';
 import { registerDrivers } from './plugins/plugin-registry.ts';
 import { PodManager } from './pods/pod-manager.ts';
@@ -90,11 +90,14 @@ export function createKubelet(options: KubeletOptions): Kubelet {
     credentialProviders:
       providerFile === undefined
         ? undefined
-        : new CredentialProviders(providerFile, flags['image-credential-provider-bin-dir'] ?? '', clock),
+        : new CredentialProviders(providerFile, flags['image-credential-provider-bin-dir'] ?? '', {
+            ...context,
+            tokens,
+          }),
   });
   const hostData = runtime.isHollow ? undefined : new HostData(flags['root-dir'], flags['temporary-root']);
   const volumes = nodeVolumes({ ...context, hostData, objects, tokens, images, parts });
-  const cgroups = podCgroups(context);
+  const cgroups = podCgroups(context, (pod) => hasExclusiveCpus(parts, pod));
   const userNamespaces = new UserNamespaces(flags['root-dir']);
 
   // The components that run pods and report their status.

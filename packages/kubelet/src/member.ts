@@ -26,6 +26,7 @@ import { PodCidrFile } from './machine/pod-cidr.ts';
 import { readMachine } from './machine/system-info.ts';
 import { shutdownPeriods } from './node/graceful-shutdown.ts';
 import { prepareLabStop } from './node/lab-stop.ts';
+import { isCgroupV2 } from './runtime/container-cgroup.ts';
 import { createRuntime } from './runtime/create-runtime.ts';
 import { serveHealthPort } from './server/health-port.ts';
 import { servePort } from './server/serve-port.ts';
@@ -126,6 +127,8 @@ async function start(
   if (flags['cgroup-driver'] === 'systemd')
     log.warn('ignoring cgroup driver systemd: only cgroupfs is supported');
   const facts = nodeFacts(flags, machine, runtime);
+  if (facts.size.memoryControls !== undefined && !isCgroupV2())
+    log.warn('ignoring the settings for memory throttling, reservation and swap: they need cgroup v2');
 
   // 2. The client for the API server, which need not be available yet.
   log.info(CONNECTING);

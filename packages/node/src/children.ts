@@ -156,6 +156,7 @@ export function helpersCommand(flags: NodeFlags, { nodeIp, listenIps }: NodeAddr
     'cluster-cidr': flags['cluster-cidr'],
     'service-cluster-ip-range': flags['service-cluster-ip-range'],
     'other-cni': flags.cni === 'none' || undefined,
+    'feature-gates': flags['feature-gates'].join(',') || undefined,
     'conntrack-tcp-timeout-established': '24h',
     'conntrack-tcp-timeout-close-wait': '1h',
     ...passedOn('kube-proxy', flags),

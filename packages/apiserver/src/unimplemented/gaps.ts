@@ -169,11 +169,6 @@ export const GAPS: readonly Gap[] = [
     when: is(true),
     instead: 'volumes are mounted without an SELinux context',
   },
-  {
-    types: ['CSIDriverSpec'],
-    fields: ['nodeAllocatableUpdatePeriodSeconds'],
-    instead: "a node's volume limit is read only when the driver registers",
-  },
 
   // Other kinds
   {

@@ -10,20 +10,11 @@ const TOPOLOGY = `The topology manager has no options. ${CONFIG} \`topologyManag
 const SELINUX = 'Volumes are not relabeled or mounted with an SELinux context.';
 
 export const FEATURE_GAPS: Readonly<Record<string, string>> = {
-  ContainerCheckpoint: 'The kubelet has no `/checkpoint` endpoint.',
   CPUManagerPolicyOptions: 'The option `prefer-align-cpus-by-uncorecache` is rejected.',
-  CustomCPUCFSQuotaPeriod: `The period is always 100 ms. ${CONFIG} \`cpuCFSQuotaPeriod\`.`,
-  DisableCPUQuotaWithExclusiveCPUs: 'Containers with exclusive CPUs keep their CPU quota.',
   ExternalServiceAccountTokenSigner: '`--service-account-signing-endpoint` is rejected.',
-  GracefulNodeShutdownBasedOnPodPriority: `${CONFIG} \`shutdownGracePeriodByPodPriority\`.`,
   HugepageAwareEviction: 'Nodes have no huge pages.',
   KubeletCgroupDriverFromCRI: 'The kubelet always uses the `cgroupfs` driver.',
-  KubeletCrashLoopBackOffMax: `${CONFIG} \`crashLoopBackOff\`.`,
-  KubeletPSI: 'The kubelet reports no pressure stall information.',
   KubeletSeparateDiskGC: 'There are no `containerfs` eviction signals.',
-  KubeletServiceAccountTokenForCredentialProviders:
-    'Image credential providers get no service account tokens.',
-  MutableCSINodeAllocatableCount: 'The kubelet does not refresh the volume limit in a CSINode periodically.',
   SELinuxChangePolicy: SELINUX,
   SELinuxMount: SELINUX,
   SELinuxMountReadWriteOncePod: SELINUX,

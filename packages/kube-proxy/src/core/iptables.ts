@@ -1,6 +1,4 @@
 import { createHash } from 'node:crypto';
-import { hostPort } from '@kubelab/component-base/ip';
-import { portName, type ProxySettings } from './nftables.ts';
 import {
   distinctTargets,
   dropsInternal,
@@ -8,6 +6,8 @@ import {
   type ServicePort,
   type Target,
 } from '@kubelab/api/service-ports';
+import { hostPort } from '@kubelab/component-base/ip';
+import { type ProxySettings, portName } from './nftables.ts';
 
 /**
  * The chains of the `nat` and `filter` tables, each with its rules in order. The chains have the same names
@@ -40,6 +40,9 @@ const TO_MARK = '-j KUBE-MARK-MASQ';
  */
 export function compileIptables(ports: readonly ServicePort[], settings: ProxySettings): IptablesRules {
   const { clusterCidr, serviceCidr } = settings;
+  const onNode = (settings.nodePortRanges?.map((range) => `-d ${range} `) ?? ['']).map(
+    (match) => `${match}-m addrtype --dst-type LOCAL`,
+  );
   const services: string[] = [];
   const nodePorts: string[] = [];
   const refused: string[] = [];
@@ -84,10 +87,11 @@ export function compileIptables(ports: readonly ServicePort[], settings: ProxySe
     }
     if (port.nodePort === undefined) continue;
     if (isReached) nodePorts.push(`${to(port.nodePort, '')} -j KUBE-EXT-${name}`);
-    else refused.push(`-m addrtype --dst-type LOCAL ${to(port.nodePort, 'has no endpoints')} -j REJECT`);
+    else
+      for (const match of onNode) refused.push(`${match} ${to(port.nodePort, 'has no endpoints')} -j REJECT`);
   }
-  // This rule is last, because a Service's own address may also be an address of the node.
-  services.push('-m addrtype --dst-type LOCAL -j KUBE-NODEPORTS');
+  // These rules are last, because a Service's own address may also be an address of the node.
+  services.push(...onNode.map((match) => `${match} -j KUBE-NODEPORTS`));
   const filter = new Map([
     [
       'KUBE-REFUSE',

@@ -1,5 +1,3 @@
-import type { IpFamily } from '@kubelab/component-base/ip';
-import type { ProxySettings } from './nftables.ts';
 import {
   canonicalAddress,
   endpointKey,
@@ -7,6 +5,8 @@ import {
   type ServicePort,
   type Target,
 } from '@kubelab/api/service-ports';
+import type { IpFamily } from '@kubelab/component-base/ip';
+import type { ProxySettings } from './nftables.ts';
 
 export interface IpvsSettings extends ProxySettings {
   readonly scheduler: string;
@@ -35,7 +35,7 @@ export interface VirtualServer {
  */
 export function virtualServers(
   ports: readonly ServicePort[],
-  { nodeNetworks }: IpvsSettings,
+  { nodeNetworks, nodePortRanges }: IpvsSettings,
 ): Map<string, VirtualServer> {
   const servers = new Map<string, VirtualServer>();
   for (const service of ports) {
@@ -53,7 +53,9 @@ export function virtualServers(
     for (const address of service.addresses) add('cluster-ip', address, service.port, service.internal);
     for (const address of service.externalAddresses) add('external', address, service.port, external);
     if (service.nodePort === undefined) continue;
-    for (const network of nodeNetworks) add('node-port', addressOf(network), service.nodePort, external);
+    for (const address of nodeNetworks.map(addressOf))
+      if (nodePortRanges === undefined || isWithin(nodePortRanges, address))
+        add('node-port', address, service.nodePort, external);
   }
   return servers;
 }

@@ -14,15 +14,16 @@
  * In Kubernetes: `syncProxyRules` in pkg/proxy/nftables/proxier.go.
  */
 import { createHash } from 'node:crypto';
-import { hostPort, type IpFamily } from '@kubelab/component-base/ip';
-import type { MapSpec, RuleSet } from './ruleset.ts';
 import { distinctTargets, dropsInternal, type ServicePort, type Target } from '@kubelab/api/service-ports';
+import { hostPort, type IpFamily } from '@kubelab/component-base/ip';
+import type { NodePortAddresses } from './node-port-addresses.ts';
+import type { MapSpec, RuleSet } from './ruleset.ts';
 
 /** The same table name as upstream. */
 export const TABLE = 'ip kube-proxy';
 export const TABLES = { IPv4: TABLE, IPv6: 'ip6 kube-proxy' } as const;
 
-export interface ProxySettings {
+export interface ProxySettings extends NodePortAddresses {
   /** The family of the CIDRs; IPv4 by default. */
   readonly family?: IpFamily | undefined;
   readonly clusterCidr: string;
@@ -33,6 +34,8 @@ export interface ProxySettings {
    * reverse NAT.
    */
   readonly bridgeBypass: boolean;
+  /** True if the feature gate `KubeProxyNFTablesLocalhostNodePorts` is off. */
+  readonly closesLocalhost?: boolean;
 }
 
 /** The mark that upstream uses for masquerading. */
@@ -163,7 +166,7 @@ function baseChains(settings: ProxySettings): [string, string[]][] {
       'services',
       [
         `${ip} daddr . meta l4proto . th dport vmap @service-ips`,
-        'fib daddr type local meta l4proto . th dport vmap @service-nodeports',
+        `${nodePortMatch(settings)} meta l4proto . th dport vmap @service-nodeports`,
       ],
     ],
     [
@@ -172,7 +175,7 @@ function baseChains(settings: ProxySettings): [string, string[]][] {
         // Refuse connections immediately if the Service has no endpoints, or if the destination is an
         // unassigned address in the Service CIDR.
         `${ip} daddr . meta l4proto . th dport @no-endpoint-services reject`,
-        'fib daddr type local meta l4proto . th dport @no-endpoint-nodeports reject',
+        `${nodePortMatch(settings)} meta l4proto . th dport @no-endpoint-nodeports reject`,
         `${ip} daddr ${settings.serviceCidr} reject`,
       ],
     ],
@@ -183,6 +186,16 @@ function baseChains(settings: ProxySettings): [string, string[]][] {
     ['nat-postrouting', postrouting(settings, 'ct status dnat ')],
     ...filterChains,
   ];
+}
+
+/** Matches the addresses on which the kernel serves node ports. It can route 127.0.0.1, but not `::1`. */
+function nodePortMatch({ family, nodePortRanges, closesLocalhost }: ProxySettings): string {
+  const { ip } = keywordsOf({ family });
+  return [
+    'fib daddr type local',
+    ...(nodePortRanges === undefined ? [] : [`${ip} daddr { ${nodePortRanges.join(', ')} }`]),
+    ...(family === 'IPv6' ? ['ip6 daddr != ::1'] : closesLocalhost ? ['ip daddr != 127.0.0.0/8'] : []),
+  ].join(' ');
 }
 
 /**

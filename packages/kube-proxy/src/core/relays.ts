@@ -1,5 +1,5 @@
-import { hostPort, type IpFamily } from '@kubelab/component-base/ip';
 import type { ServicePort, Target } from '@kubelab/api/service-ports';
+import { hostPort } from '@kubelab/component-base/ip';
 
 /** A port on which the user-space proxy accepts connections and datagrams. */
 export interface Relay {
@@ -21,6 +21,14 @@ export interface Relays {
   readonly addresses: ReadonlySet<string>;
 }
 
+/** Returns a relay on `::1` for each TCP node port. */
+export function localhostRelays(ports: readonly ServicePort[]): Relays {
+  const onlyNodePorts = ports
+    .filter(({ protocol, nodePort }) => protocol === 'tcp' && nodePort !== undefined)
+    .map((port) => ({ ...port, addresses: [], externalAddresses: [] }));
+  return compileRelays(onlyNodePorts, '::1');
+}
+
 /**
  * Compiles Services into userspace relays, which are used if the kernel has no packet filtering. The node
  * binds the Service addresses, and this process forwards the data.
@@ -28,7 +36,7 @@ export interface Relays {
  * Endpoints see the node's address instead of the client's. SCTP is not supported, because Node.js has no
  * SCTP sockets.
  */
-export function compileRelays(ports: readonly ServicePort[], family: IpFamily = 'IPv4'): Relays {
+export function compileRelays(ports: readonly ServicePort[], nodeAddress = '0.0.0.0'): Relays {
   const relays = new Map<string, Relay>();
   const addresses = new Set<string>();
   for (const { protocol, port, nodePort, affinitySeconds, ...one } of ports) {
@@ -53,7 +61,7 @@ export function compileRelays(ports: readonly ServicePort[], family: IpFamily = 
       const isGuarded = one.guardedAddresses?.includes(address) === true;
       add(address, port, one.external, isGuarded ? one.sourceRanges : undefined);
     }
-    if (nodePort !== undefined) add(family === 'IPv4' ? '0.0.0.0' : '::', nodePort, one.external);
+    if (nodePort !== undefined) add(nodeAddress, nodePort, one.external);
   }
   return { relays, addresses };
 }

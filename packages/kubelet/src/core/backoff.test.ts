@@ -18,3 +18,10 @@ test('the first restart is immediate, then the backoff doubles from 10 s to 5 mi
   assert.equal(backoff.delayMs('k'), 10_000);
   assert.deepEqual([10_000, 80_000, 300_000].map(goDuration), ['10s', '1m20s', '5m0s']);
 });
+
+test('a lower maximum also limits the first delay', () => {
+  const delays = (backoff: Backoff) =>
+    [0, 1, 2].map((nowMs) => (backoff.next('a', nowMs, nowMs), backoff.delayMs('a')));
+  assert.deepEqual(delays(new Backoff(2000)), [2000, 2000, 2000]);
+  assert.deepEqual(delays(new Backoff(25_000)), [10_000, 20_000, 25_000]);
+});

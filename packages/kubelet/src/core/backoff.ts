@@ -1,7 +1,7 @@
 /**
  * The same back-off as upstream. There is no delay after the first failure. Then the delay starts at 10 s and
- * doubles with each failure, up to 5 min. It is reset once twice the maximum delay has passed without a
- * failure. This module is pure: the caller passes in the time.
+ * doubles with each failure, up to 5 min by default. It is reset once 10 min have passed without a failure.
+ * This module is pure: the caller passes in the time.
  */
 const INITIAL_MS = 10_000;
 const MAX_MS = 300_000;
@@ -13,6 +13,11 @@ interface Entry {
 
 export class Backoff {
   readonly #entries = new Map<string, Entry>();
+  readonly #maxMs: number;
+
+  constructor(maxMs = MAX_MS) {
+    this.#maxMs = maxMs;
+  }
 
   /** Returns how long `key` still has to wait after a failure at `eventMs`, or 0 if it may be retried now. */
   remainingMs(key: string, eventMs: number, nowMs: number): number {
@@ -30,7 +35,7 @@ export class Backoff {
   next(key: string, eventMs: number, nowMs: number): void {
     const entry = this.#entries.get(key);
     const fresh = entry === undefined || this.#isStale(entry, eventMs);
-    const delayMs = fresh ? INITIAL_MS : Math.min(entry.delayMs * 2, MAX_MS);
+    const delayMs = Math.min(fresh ? INITIAL_MS : entry.delayMs * 2, this.#maxMs);
     this.#entries.set(key, { delayMs, updatedMs: nowMs });
   }
 
@@ -44,8 +49,9 @@ export class Backoff {
   }
 }
 
-/** Formats a duration like Go: `10s`, `1m20s`, `5m0s`. */
+/** Formats a duration like Go: `100ms`, `10s`, `1m20s`, `5m0s`. */
 export function goDuration(ms: number): string {
+  if (ms > 0 && ms < 1000) return `${ms}ms`;
   const seconds = Math.round(ms / 1000);
   const minutes = Math.floor(seconds / 60);
   return minutes === 0 ? `${seconds}s` : `${minutes}m${seconds % 60}s`;

@@ -57,6 +57,7 @@ export interface SystemInfo {
   readonly osImage: string;
   readonly os: string;
   readonly arch: string;
+  readonly swapBytes?: number;
   /** Undefined if the node does not report this. */
   readonly isInUserNamespace?: boolean | undefined;
 }
@@ -118,6 +119,7 @@ export function nodeStatus(input: NodeStatusInput): NodeStatus {
       operatingSystem: system.os,
       osImage: system.osImage,
       ...(system.isInUserNamespace !== undefined && { runningInUserNamespace: system.isInUserNamespace }),
+      ...(system.swapBytes ? { swap: { capacity: system.swapBytes } } : {}),
       systemUUID: system.systemUuid,
     },
     volumesInUse: [...(input.volumesInUse ?? [])],

@@ -3,6 +3,7 @@
  * `cm/qos_container_manager_linux.go`.
  */
 import { podLimits, podQosClass, podRequests } from '@kubelab/api';
+import { type MemoryFiles, podMemoryFiles } from './memory-controls.ts';
 import { cpuQuota, cpuShares, limitOf, type NodeSize } from './resources.ts';
 import { CPU_PERIOD_US } from './runtime.ts';
 import type { PodObject } from './types.ts';
@@ -13,7 +14,10 @@ export type CgroupVersion = 1 | 2;
 export interface CgroupSettings {
   readonly cpuShares: number;
   readonly cpuQuotaUs?: number | undefined;
+  readonly cpuPeriodUs?: number | undefined;
   readonly memoryBytes?: number | undefined;
+  /** Further files, which only cgroup v2 has. */
+  readonly memoryFiles?: MemoryFiles;
   /** Unlike the other limits, a missing one is left as it is. */
   readonly pids?: number | undefined;
 }
@@ -35,11 +39,12 @@ export function podLimit(pod: PodObject, name: 'cpu' | 'memory'): number | undef
   return podLimits(pod)[name] || undefined;
 }
 
-export function podCgroupSettings(pod: PodObject, node: NodeSize): CgroupSettings {
+export function podCgroupSettings(pod: PodObject, node: NodeSize, hasExclusiveCpus = false): CgroupSettings {
   const [cpu, memory] = [podLimit(pod, 'cpu'), podLimit(pod, 'memory')];
   return {
     cpuShares: cpuShares(podRequests(pod)['cpu'] ?? 0),
-    ...(cpu === undefined ? {} : { cpuQuotaUs: cpuQuota(Math.min(cpu, node.cpuMillis)) }),
+    ...(cpu === undefined || hasExclusiveCpus ? {} : cpuQuota(cpu, node)),
+    ...(node.memoryControls && { memoryFiles: podMemoryFiles(pod, node.memoryControls) }),
     ...(memory === undefined ? {} : { memoryBytes: memory }),
   };
 }
@@ -51,6 +56,7 @@ export function widest(before: CgroupSettings, after: CgroupSettings): CgroupSet
   return {
     cpuShares: after.cpuShares,
     cpuQuotaUs: larger(before.cpuQuotaUs, after.cpuQuotaUs),
+    cpuPeriodUs: after.cpuPeriodUs,
     memoryBytes: larger(before.memoryBytes, after.memoryBytes),
   };
 }
@@ -74,7 +80,14 @@ export const BEST_EFFORT_SETTINGS: CgroupSettings = { cpuShares: cpuShares(0) };
  * cgroup v1 they start with the hierarchy's name.
  */
 export function cgroupFiles(
-  { cpuShares: shares, cpuQuotaUs, memoryBytes, pids }: CgroupSettings,
+  {
+    cpuShares: shares,
+    cpuQuotaUs,
+    cpuPeriodUs = CPU_PERIOD_US,
+    memoryBytes,
+    memoryFiles = {},
+    pids,
+  }: CgroupSettings,
   cgroup: string,
   version: CgroupVersion,
 ): readonly (readonly [file: string, value: string])[] {
@@ -83,7 +96,7 @@ export function cgroupFiles(
   if (version === 1)
     return [
       [`cpu${cgroup}/cpu.shares`, String(shares)],
-      [`cpu${cgroup}/cpu.cfs_period_us`, String(CPU_PERIOD_US)],
+      [`cpu${cgroup}/cpu.cfs_period_us`, String(cpuPeriodUs)],
       [`cpu${cgroup}/cpu.cfs_quota_us`, String(cpuQuotaUs ?? -1)],
       [`memory${cgroup}/memory.limit_in_bytes`, String(memoryBytes ?? -1)],
       ...ofPids(`pids${cgroup}`),
@@ -91,8 +104,9 @@ export function cgroupFiles(
   const folder = cgroup.slice(1);
   return [
     [`${folder}/cpu.weight`, String(cpuWeight(shares))],
-    [`${folder}/cpu.max`, `${cpuQuotaUs ?? 'max'} ${CPU_PERIOD_US}`],
+    [`${folder}/cpu.max`, `${cpuQuotaUs ?? 'max'} ${cpuPeriodUs}`],
     [`${folder}/memory.max`, String(memoryBytes ?? 'max')],
+    ...Object.entries(memoryFiles).map(([name, value]) => [`${folder}/${name}`, value] as const),
     ...ofPids(folder),
   ];
 }

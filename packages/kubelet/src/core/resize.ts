@@ -210,6 +210,7 @@ export function resourceChange(
   const resources: AppliedResources = {
     cpuShares: wanted.cpuShares ?? 0,
     cpuQuotaUs: wanted.cpuQuotaUs ?? 0,
+    ...(wanted.cpuPeriodUs !== undefined && { cpuPeriodUs: wanted.cpuPeriodUs }),
     memoryBytes: wanted.memoryBytes ?? 0,
   };
   // Compares the specs, because some changes, such as a new memory request, are not visible in the cgroup.

@@ -1,5 +1,6 @@
 /** Converts a container's requests, limits and security context to the form that runtimes need. */
 import { amountOf, bytesOf, cpuMillis, isSidecar, podQosClass, podRequests } from '@kubelab/api';
+import type { MemoryControls } from './memory-controls.ts';
 import {
   type ContainerResources,
   type ContainerSecurity,
@@ -37,12 +38,16 @@ export interface NodeSize {
    * a container with a limit that needs one of them.
    */
   readonly missingControllers?: readonly string[] | undefined;
+  readonly cpuPeriodUs?: number;
+  readonly memoryControls?: MemoryControls | undefined;
 }
 
+/** A container with exclusive CPUs gets no quota. It cannot use more, and could only be throttled in error. */
 export function containerResources(
   pod: PodObject,
   container: ContainerSpec,
   node: NodeSize,
+  hasExclusiveCpus = false,
 ): ContainerResources {
   const cpuRequest = container.resources?.requests?.['cpu'];
   const lacks = (controller: string) => node.missingControllers?.includes(controller) === true;
@@ -52,7 +57,7 @@ export function containerResources(
     ...(lacks('cpu')
       ? {}
       : { cpuShares: cpuShares(cpuRequest === undefined ? cpuLimit : cpuMillis(cpuRequest)) }),
-    ...(cpuLimit === 0 ? {} : { cpuQuotaUs: cpuQuota(Math.min(cpuLimit, node.cpuMillis)) }),
+    ...(cpuLimit === 0 || hasExclusiveCpus ? {} : cpuQuota(cpuLimit, node)),
     ...(memoryLimit === 0 ? {} : { memoryBytes: Math.max(MEMORY_BYTES_MIN, memoryLimit) }),
     oomScoreAdj: Math.max(oomScore(pod, container, node), node.oomScoreMin ?? 0),
   };
@@ -69,8 +74,15 @@ export function cpuShares(requestMillis: number): number {
   return Math.max(SHARES_MIN, Math.floor((requestMillis * SHARES_PER_CPU) / 1000));
 }
 
-export function cpuQuota(limitMillis: number): number {
-  return Math.max(QUOTA_US_MIN, Math.floor((limitMillis * CPU_PERIOD_US) / 1000));
+export function cpuQuota(
+  limitMillis: number,
+  { cpuMillis: nodeMillis, cpuPeriodUs = CPU_PERIOD_US }: NodeSize,
+) {
+  const cpuQuotaUs = Math.max(
+    QUOTA_US_MIN,
+    Math.floor((Math.min(limitMillis, nodeMillis) * cpuPeriodUs) / 1000),
+  );
+  return { cpuQuotaUs, ...(cpuPeriodUs !== CPU_PERIOD_US && { cpuPeriodUs }) };
 }
 
 /**

@@ -64,6 +64,8 @@ export interface Runtime {
    * implement this method.
    */
   updateContainerCpus?(id: string, cpusetCpus: string): Promise<void>;
+  /** Writes the state of a running container to an archive. With a timeout of 0, the runtime chooses one. */
+  checkpointContainer?(id: string, path: string, timeoutSeconds: number): Promise<void>;
 
   /**
    * Lists this kubelet's sandboxes and containers with their statuses. Combines CRI's ListPodSandbox and
@@ -264,7 +266,7 @@ export interface DeviceMapping {
   readonly permissions: string;
 }
 
-/** The period for CPU quotas. 100 ms is the default in both the kernel and upstream. */
+/** The default period for CPU quotas, in both the kernel and upstream. */
 export const CPU_PERIOD_US = 100_000;
 
 /**
@@ -279,8 +281,10 @@ export interface CpusetResources {
 export interface ContainerResources extends CpusetResources {
   /** cgroup v1 shares; undefined for the engine's default. */
   readonly cpuShares?: number;
-  /** Microseconds of CPU time in each `CPU_PERIOD_US`. It may be more than the machine has. */
+  /** Microseconds of CPU time in each period. It may be more than the machine has. */
   readonly cpuQuotaUs?: number;
+  /** Undefined for `CPU_PERIOD_US`. */
+  readonly cpuPeriodUs?: number | undefined;
   readonly memoryBytes?: number;
   readonly oomScoreAdj: number;
   /** Whether an OOM kill applies to all processes of the container. Only cgroup v2 supports this. */
@@ -291,6 +295,7 @@ export interface ContainerResources extends CpusetResources {
 export interface AppliedResources {
   readonly cpuShares: number;
   readonly cpuQuotaUs: number;
+  readonly cpuPeriodUs?: number | undefined;
   readonly memoryBytes: number;
 }
 
@@ -521,12 +526,24 @@ export interface ContainerStats {
   readonly oomKills?: number;
   /** The throttling of the pod's cgroup, if the container is in one. */
   readonly podThrottling?: Pick<ContainerStats, 'periods' | 'throttledPeriods' | 'throttledNanoseconds'>;
+  /** Only cgroup v2 has these, and only if the kernel collects them. */
+  readonly pressure?: Pressures | undefined;
+  readonly podPressure?: Pressures | undefined;
   readonly rssBytes: number;
   readonly cacheBytes: number;
   readonly pageFaults: number;
   readonly majorPageFaults: number;
   readonly network: readonly InterfaceStats[];
 }
+
+/**
+ * Pressure stall information (PSI): how long `some` or all (`full`) tasks of a cgroup have waited for a
+ * resource. `total` is in microseconds, and the averages are percentages over 10, 60 and 300 seconds.
+ */
+export type Pressure = Readonly<
+  Record<'some' | 'full', Readonly<Record<'total' | `avg${10 | 60 | 300}`, number>>>
+>;
+export type Pressures = Readonly<Record<'cpu' | 'memory' | 'io', Pressure>>;
 
 export interface InterfaceStats {
   readonly name: string;

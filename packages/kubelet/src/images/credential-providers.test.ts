@@ -2,8 +2,12 @@ import assert from 'node:assert/strict';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { test, type TestContext } from 'node:test';
+import { type TestContext, test } from 'node:test';
+import { ServiceAccount } from '@kubelab/api';
+import { FakeKubeClient } from '@kubelab/client/testing';
+import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { FakeClock } from '@kubelab/component-base/testing';
+import type { PodObject } from '../core/types.ts';
 import { CredentialProviders } from './credential-providers.ts';
 
 const apiVersion = 'credentialprovider.kubelet.k8s.io/v1';
@@ -28,21 +32,34 @@ function setUp(t: TestContext, script: string, more: object = {}, path = 'conf/b
   };
   configure('b.json', more);
   const [clock, warnings] = [new FakeClock(), [] as string[]];
-  const plugins = new CredentialProviders(join(folder, path), folder, clock);
+  const client = new FakeKubeClient({ clock });
+  const tokens = {
+    token: async ({ metadata }: PodObject, { audience = '' }) => `${metadata.name}@${audience}`,
+  };
+  const deps = { client, clock, tokens, facts: { gates: new FeatureGates() } };
+  const plugins = new CredentialProviders(join(folder, path), folder, deps);
+  const credentials = (image: string, name = 'p', serviceAccountName = '') => {
+    const pod = {
+      metadata: { name, namespace: 'shop' },
+      spec: { serviceAccountName },
+    } as unknown as PodObject;
+    return plugins.credentials(image, pod, (text) => warnings.push(text));
+  };
+  const requests = () =>
+    readFileSync(log, 'utf8')
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line));
   return {
     folder,
     configure,
     clock,
     warnings,
-    passwords: async (image: string) =>
-      (await plugins.credentials(image, (text) => warnings.push(text))).map(
-        (one) => one.credentials.password,
-      ),
-    asked: () =>
-      readFileSync(log, 'utf8')
-        .trim()
-        .split('\n')
-        .map((line) => JSON.parse(line).image),
+    client,
+    credentials,
+    requests,
+    passwords: async (image: string) => (await credentials(image)).map((one) => one.credentials.password),
+    asked: () => requests().map(({ image }) => image),
   };
 }
 
@@ -88,21 +105,50 @@ test("a folder's JSON and YAML files are merged in order, and must not repeat a 
   assert.deepEqual(await passwords('eu.r.test/a:1'), ['first', 'right']);
 });
 
-test('only a provider that requires a service account token is skipped', async (t) => {
-  const optional = { tokenAttributes: { requireServiceAccount: false } };
-  const { configure, passwords, warnings } = setUp(t, `echo '${answer}'`, optional, 'conf');
-  configure('a.json', { name: 'strict', tokenAttributes: { requireServiceAccount: true } });
-  assert.deepEqual([await passwords('nginx'), warnings], [[], []]);
+const tokenAttributes = { serviceAccountTokenAudience: 'r.test', cacheType: 'ServiceAccount' };
 
-  assert.deepEqual(await passwords('eu.r.test/a:1'), ['right']);
-  assert.match(warnings.join('\n'), /provider strict: it requires a service account token/);
+test('for a pod without a service account, only a provider that requires one is skipped', async (t) => {
+  const { configure, passwords, warnings } = setUp(t, `echo '${answer}'`, { tokenAttributes }, 'conf');
+  configure('a.json', {
+    name: 'strict',
+    tokenAttributes: { ...tokenAttributes, requireServiceAccount: true },
+  });
+  assert.deepEqual([await passwords('eu.r.test/a:1'), warnings], [['right'], []]);
 });
+
+for (const [cacheType, tokens] of [
+  ['ServiceAccount', ['p1@r.test', 'p3@r.test']],
+  ['Token', ['p1@r.test', 'p2@r.test', 'p3@r.test']],
+] as const)
+  test(`a provider gets the pod's token and chosen annotations, and is cached by ${cacheType}`, async (t) => {
+    const wanted = { ...tokenAttributes, cacheType, requiredServiceAccountAnnotationKeys: ['role'] };
+    const { client, credentials, requests } = setUp(t, `echo '${answer}'`, { tokenAttributes: wanted });
+    const account = (name: string, annotations = {}) =>
+      client.create(ServiceAccount, { metadata: { name, namespace: 'shop', annotations } });
+    const a = await account('a', { role: 'reader', private: 'x' });
+    const b = await account('b', { role: 'reader' });
+    await account('plain');
+
+    const owners = [];
+    for (const [pod, name] of Object.entries({ p1: 'a', p2: 'a', p3: 'b', p4: 'plain' }))
+      owners.push(...(await credentials('eu.r.test/a:1', pod, name)).map(({ uid }) => uid));
+    assert.deepEqual(
+      owners,
+      [a, a, b].map(({ metadata }) => metadata.uid),
+    );
+    assert.deepEqual(
+      requests().map(({ serviceAccountToken }) => serviceAccountToken),
+      tokens,
+    );
+    assert.deepEqual(requests()[0].serviceAccountAnnotations, { role: 'reader' });
+  });
 
 test('a failed plugin or an invalid file gives a warning that names the cause, but no credentials', async (t) => {
   const cases = [
     ['echo no profile >&2; exit 1', {}, /provider plugin: no profile$/],
     ['echo hunter2', {}, /did not print a CredentialProviderResponse of \S+$/],
     ['', { name: 'absent' }, /provider absent: it failed \(ENOENT\)$/],
+    ['', { tokenAttributes: {} }, /serviceAccountTokenAudience is required$/],
     ['', { name: '../plugin' }, /providers\[0\]\.name must be/],
   ] as const;
   for (const [script, more, warning] of cases) {

@@ -2,7 +2,7 @@ import { errorMessage } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import type { KubeletContext } from '../context.ts';
 import { Backoff } from '../core/backoff.ts';
-import { credentialsFor, parseDockerConfig, type PullSecret } from '../core/credentials.ts';
+import { credentialsFor, type PullSecret, parseDockerConfig } from '../core/credentials.ts';
 import { imageNameProblem, pullPolicyOf } from '../core/image-names.ts';
 import type { ImageInfo } from '../core/runtime.ts';
 import type { ContainerSpec, PodObject } from '../core/types.ts';
@@ -81,10 +81,18 @@ export class ImageManager {
       throw new ImageError('InvalidImageName', message);
     }
     const policy = pullPolicyOf(container);
-    // The Secrets are read even if the image is present, to warn about missing ones.
-    const secrets = this.#secrets(pod, image);
+    const missingSecrets: string[] = [];
+    const secrets = this.#secrets(pod, image, missingSecrets);
     secrets.catch(harmless('only a pull needs the Secrets, and it reports the error'));
-    const request = { pod, image, policy, event, secrets, key: `${pod.metadata.uid}/${image}` };
+    const request = {
+      pod,
+      image,
+      policy,
+      event,
+      secrets,
+      missingSecrets,
+      key: `${pod.metadata.uid}/${image}`,
+    };
     const simulated = runtime.isHollow ? hollowPull(pod, container.name, this.#options.clock) : undefined;
     if (simulated !== undefined && policy !== 'Never') return this.#fetch(request, undefined, simulated);
     if (this.#options.hostImages === 'shared' && policy !== 'Always') await this.#takeFromHost(request);
@@ -195,7 +203,10 @@ export class ImageManager {
     this.#checkBackoff(request);
     const { pod, image, key, event } = request;
     const secrets = (pod.spec.imagePullSecrets ?? []).map(({ name }) => `${pod.metadata.namespace}/${name}`);
-    const { clock, runtime } = this.#options;
+    const { clock, credentialProviders, runtime } = this.#options;
+    // Pods share a pull only if they have the same credentials, which may depend on the service account.
+    if (credentialProviders !== undefined)
+      secrets.push(`${pod.metadata.namespace}:${pod.spec.serviceAccountName}`);
     event('Normal', 'Pulling', `Pulling image "${image}"`);
     const queuedMs = clock.monotonic();
     let startMs = queuedMs;
@@ -230,8 +241,16 @@ export class ImageManager {
       const message = errorMessage(error);
       this.#lastFailures.set(key, { atMs: now, message });
       event('Warning', 'Failed', `Failed to pull image "${image}": ${message}`);
+      await this.#reportMissingSecrets(request);
       throw new ImageError('ErrImagePull', message, BACK_OFF_SHOWS_AFTER_MS);
     }
+  }
+
+  async #reportMissingSecrets({ pod, secrets, missingSecrets }: ImageRequest): Promise<void> {
+    await secrets.catch(harmless('the failed pull is reported'));
+    if (missingSecrets.length === 0) return;
+    const message = `Unable to retrieve some image pull secrets (${missingSecrets.join(', ')}); attempting to pull the image may not succeed.`;
+    this.#options.event(pod, 'Warning', 'FailedToRetrieveImagePullSecret', message);
   }
 
   /** Returns what was skipped even if the fetch fails, so that each waiting pod gets the events. */
@@ -251,16 +270,12 @@ export class ImageManager {
     return running as Promise<T>;
   }
 
-  /** Returns the pod's credentials for the image, followed by the node's. */
-  async #secrets(pod: PodObject, image: string): Promise<PullSecret[]> {
+  /** Returns the pod's credentials for the image, followed by the node's. Adds to `missing`. */
+  async #secrets(pod: PodObject, image: string, missing: string[]): Promise<PullSecret[]> {
     const names = (pod.spec.imagePullSecrets ?? []).flatMap(({ name }) => name || []);
     const namespace = pod.metadata.namespace ?? '';
     const secrets = await Promise.all(names.map((name) => this.#options.objects.secret(namespace, name)));
-    const missing = names.filter((_, index) => secrets[index] === undefined);
-    if (missing.length > 0) {
-      const message = `Unable to retrieve some image pull secrets (${missing.join(', ')}); attempting to pull the image may not succeed.`;
-      this.#options.event(pod, 'Warning', 'FailedToRetrieveImagePullSecret', message);
-    }
+    missing.push(...names.filter((_, index) => secrets[index] === undefined));
     const configs = secrets.flatMap((secret) => {
       const text = secret?.data?.[CREDENTIAL_KEYS.get(secret.type ?? '') ?? ''];
       if (secret === undefined || text === undefined) return [];
@@ -272,7 +287,7 @@ export class ImageManager {
     return [
       ...credentialsFor(image, configs),
       ...(await nodeCredentials(image, credentialFolders, warn)),
-      ...((await credentialProviders?.credentials(image, warn)) ?? []),
+      ...((await credentialProviders?.credentials(image, pod, warn)) ?? []),
     ];
   }
 
@@ -294,6 +309,8 @@ interface ImageRequest extends WantedImage {
   readonly pod: PodObject;
   /** The key under which the image pull back-off is tracked. */
   readonly key: string;
+  /** The pull Secrets that do not exist. It is complete once `secrets` has resolved. */
+  readonly missingSecrets: readonly string[];
   /** Records an event about the container. */
   readonly event: (type: 'Normal' | 'Warning', reason: string, message: string) => void;
 }

@@ -407,11 +407,12 @@ const withSecrets = (...names: string[]): PodObject => ({
   spec: { containers: [], imagePullSecrets: names.map((name) => ({ name })) },
 });
 
-test('one warning names all missing pull secrets, even if the image is present', async () => {
-  const { clock, manager, messages, runtime } = setUp();
+test('one warning names all missing pull secrets, but only if a pull fails', async () => {
+  const { manager, messages, runtime } = setUp();
+  const ensure = (image: string) => manager.ensure(withSecrets('x', '', 'y'), { name: 'web', image });
   runtime.held.set('a:1', 'id');
-  await manager.ensure(withSecrets('x', '', 'y'), { name: 'web', image: 'a:1' });
-  await clock.advance(10);
+  await ensure('a:1');
+  await assert.rejects(ensure('absent:1'));
   assert.deepEqual(
     messages.flatMap((text) => /pull secrets (.*);/.exec(text)?.[1] ?? []),
     ['(x, y)'],

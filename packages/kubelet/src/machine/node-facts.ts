@@ -12,12 +12,13 @@ import {
   type Threshold,
 } from '../core/eviction-thresholds.ts';
 import type { FieldContext } from '../core/field-ref.ts';
+import type { MemoryControls } from '../core/memory-controls.ts';
 import { allocatableOf, parseCapacity, parseReserved } from '../core/node-status.ts';
 import type { NodeSize } from '../core/resources.ts';
 import type { Runtime } from '../core/runtime.ts';
 import { parseAllowedSysctls, parseDefaultSysctls } from '../core/sysctls.ts';
 import type { PodObject } from '../core/types.ts';
-import type { KubeletFlags } from '../flags.ts';
+import { type KubeletFlagSpec, type KubeletFlags, kubeletFlags } from '../flags.ts';
 import type { Machine } from './system-info.ts';
 
 type Quantities = Readonly<Record<string, string>>;
@@ -82,8 +83,7 @@ export function nodeFacts(
   );
   const hostIps = splitList(flags['node-ip']);
   const gates = new FeatureGates(flags['feature-gates']);
-  if (flags['default-pod-sysctls'].length > 0 && !gates.enabled('DefaultPodSysctls'))
-    throw new Error('defaultPodSysctls requires the DefaultPodSysctls feature gate');
+  checkSettings(flags, gates);
 
   return {
     ...onMachine,
@@ -103,6 +103,8 @@ export function nodeFacts(
       ...sizeOf(capacity),
       oomScoreMin: machine.oomScoreMin,
       missingControllers: flags['missing-cgroup-controllers'],
+      cpuPeriodUs: flags['cpu-cfs-quota-period'] * 1000,
+      memoryControls: memoryControls(flags, machine, sizeOf(capacity), sizeOf(allocatable)),
     },
     unreserved: sizeOf(unreserved),
     reservedCpus,
@@ -111,6 +113,38 @@ export function nodeFacts(
     certDir: flags['cert-dir'] ?? join(flags['root-dir'], 'pki'),
     ownPaths: ownPaths(flags),
   };
+}
+
+/** Throws if a setting belongs to a feature that is turned off, or contradicts another setting. */
+function checkSettings(flags: KubeletFlags, gates: FeatureGates): void {
+  const needs = (name: keyof KubeletFlags, isOn: boolean) => {
+    const spec: KubeletFlagSpec = kubeletFlags[name];
+    if (!isOn && String(flags[name]) !== String(spec.default))
+      throw new Error(`--${name} cannot be set while its feature gate is turned off`);
+  };
+  needs('cpu-cfs-quota-period', gates.enabled('CustomCPUCFSQuotaPeriod'));
+  needs('default-pod-sysctls', gates.enabled('DefaultPodSysctls'));
+  needs('max-container-restart-period', gates.enabled('KubeletCrashLoopBackOffMax'));
+  needs('memory-reservation-policy', gates.enabled('MemoryQoS'));
+  needs('memory-throttling-factor', gates.enabled('MemoryQoS'));
+  needs('shutdown-grace-period-by-pod-priority', gates.enabled('GracefulNodeShutdownBasedOnPodPriority'));
+
+  if (flags['shutdown-grace-period-by-pod-priority'].length > 0 && flags['shutdown-grace-period'] > 0)
+    throw new Error('--shutdown-grace-period-by-pod-priority and --shutdown-grace-period cannot both be set');
+}
+
+/** Returns undefined if all of the controls are off. */
+function memoryControls(
+  flags: KubeletFlags,
+  { system: { swapBytes = 0 } }: Machine,
+  capacity: NodeSize,
+  allocatable: NodeSize,
+): MemoryControls | undefined {
+  const throttlingFactor = flags['memory-throttling-factor'];
+  const protectsRequests = flags['memory-reservation-policy'] === 'TieredReservation';
+  const swapRatio = flags['swap-behavior'] === 'LimitedSwap' ? swapBytes / capacity.memoryBytes : undefined;
+  if (!protectsRequests && (throttlingFactor ?? swapRatio) === undefined) return undefined;
+  return { throttlingFactor, protectsRequests, swapRatio, allocatableBytes: allocatable.memoryBytes };
 }
 
 export function evictionThresholds(flags: KubeletFlags): Threshold[] {

@@ -45,8 +45,10 @@ export async function systemInfo(): Promise<SystemInfo> {
       '/etc/os-release',
     ].map((path) => textOrEmpty(path).catch(harmless('these only describe the node, and some need root'))),
   );
+  const swapKib = Number(/^SwapTotal: +(\d+)/m.exec(await textOrEmpty('/proc/meminfo'))?.[1] ?? 0);
   return {
     machineId,
+    swapBytes: swapKib * 1024,
     bootId,
     systemUuid: systemUuid === '' ? machineId : systemUuid,
     kernelVersion: release(),

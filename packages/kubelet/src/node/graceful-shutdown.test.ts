@@ -5,8 +5,8 @@ import { realClock, silentLogger } from '@kubelab/component-base';
 import { eventually } from '@kubelab/component-base/testing';
 import { PodWorkerRegistry } from '../core/pod-worker-registry.ts';
 import type { PodObject } from '../core/types.ts';
-import { NODE_NAME, startTestKubelet, testPod } from '../testing/test-kubelet.ts';
-import { endPods } from './graceful-shutdown.ts';
+import { NODE_NAME, startTestKubelet, testFlags, testPod } from '../testing/test-kubelet.ts';
+import { endPods, shutdownPeriods } from './graceful-shutdown.ts';
 
 function pod(name: string, priority: number, terminationGracePeriodSeconds = 30): PodObject {
   const metadata = { name, namespace: 'default', uid: name, resourceVersion: '1', creationTimestamp: '' };
@@ -39,4 +39,17 @@ test('a node that shuts down is NotReady while its pods terminate, so that it ge
   await eventually('the node is NotReady', () => ready()?.status === 'False').finally(mayStop.resolve);
   assert.match(ready()?.message ?? '', /node is shutting down/);
   await shutdown;
+});
+
+test('with periods by priority, each pod terminates with the highest group that it reaches', async () => {
+  let alive = [pod('top', 5000), pod('exact', 1000), pod('middle', 999), pod('low', -5)];
+  const ended: string[] = [];
+  const evict = (one: PodObject, _why: object, graceSeconds: number) => {
+    ended.push(`${one.metadata.name} ${graceSeconds}`);
+    alive = alive.filter((each) => each !== one);
+  };
+  const workers = Object.assign(new PodWorkerRegistry(), { admitted: () => alive, evict });
+  const flags = testFlags({ 'shutdown-grace-period-by-pod-priority': ['1000=7', '0=3', '100=5'] });
+  await endPods({ clock: realClock, log: silentLogger, workers }, shutdownPeriods(flags, true));
+  assert.deepEqual(ended, ['low 3', 'middle 5', 'top 7', 'exact 7']);
 });

@@ -20,6 +20,8 @@ export interface ShutdownPeriods {
   readonly totalMs: number;
   /** The part of `totalMs` that is reserved for critical pods. */
   readonly criticalMs: number;
+  /** Replaces the two groups. Each entry is for the pods from its priority upwards, and the lowest is first. */
+  readonly byPriority?: readonly { readonly priority: number; readonly periodMs: number }[];
 }
 
 const POLL_MS = 100;
@@ -34,6 +36,17 @@ const STATUS_MS = 2000;
  * whole node shuts down. If only the kubelet stops, there is no such default, and the pods keep running.
  */
 export function shutdownPeriods(flags: KubeletFlags, isNodeShutdown: boolean): ShutdownPeriods {
+  const byPriority = flags['shutdown-grace-period-by-pod-priority']
+    .map((pair) => pair.split('=').map(Number))
+    .map(([priority = 0, seconds = 0]) => ({ priority, periodMs: seconds * 1000 }))
+    .sort((a, b) => a.priority - b.priority);
+  if (byPriority.length > 0)
+    return {
+      totalMs: byPriority.reduce((sum, { periodMs }) => sum + periodMs, 0),
+      criticalMs: 0,
+      byPriority,
+    };
+
   const totalMs = flags['shutdown-grace-period'];
   if (totalMs === 0 && isNodeShutdown) return { totalMs: 15_000, criticalMs: 5_000 };
   return { totalMs, criticalMs: flags['shutdown-grace-period-critical-pods'] };
@@ -61,15 +74,32 @@ export async function shutDown(deps: ShutdownDeps, periods: ShutdownPeriods): Pr
   await Promise.race([written, clock.sleep(STATUS_MS)]);
 }
 
+/** Returns the groups of pods, in the order in which they terminate. */
+function groupsOf({ totalMs, criticalMs, byPriority }: ShutdownPeriods) {
+  if (byPriority === undefined)
+    return [
+      { name: 'ordinary', isMember: (pod: PodObject) => !isCritical(pod), periodMs: totalMs - criticalMs },
+      { name: 'critical', isMember: isCritical, periodMs: criticalMs },
+    ];
+
+  // A pod below the lowest priority belongs to the first group.
+  const indexOf = ({ spec }: PodObject) =>
+    Math.max(
+      0,
+      byPriority.findLastIndex(({ priority }) => priority <= (spec.priority ?? 0)),
+    );
+  return byPriority.map(({ priority, periodMs }, index) => ({
+    name: `priority ${priority}`,
+    isMember: (pod: PodObject) => indexOf(pod) === index,
+    periodMs,
+  }));
+}
+
 export async function endPods(
   { clock, log, workers }: Pick<KubeletContext, 'clock' | 'log' | 'workers'>,
-  { totalMs, criticalMs }: ShutdownPeriods,
+  periods: ShutdownPeriods,
 ): Promise<void> {
-  const groups = [
-    { name: 'ordinary', isMember: (pod: PodObject) => !isCritical(pod), periodMs: totalMs - criticalMs },
-    { name: 'critical', isMember: isCritical, periodMs: criticalMs },
-  ];
-  for (const { name, isMember, periodMs } of groups) {
+  for (const { name, isMember, periodMs } of groupsOf(periods)) {
     const left = () => workers.admitted().filter(isMember);
     const count = left().length;
     if (count === 0) continue;

@@ -136,3 +136,65 @@ for (const version of [1, 2]) {
     assert.equal(await cgroups.memoryUsage(equal), 4096);
   });
 }
+
+for (const version of [1, 2]) {
+  test(`the CPU period, exclusive CPUs and memory protection with cgroup v${version}`, async (t) => {
+    const mount = await mkdtemp(join(tmpdir(), 'cgroups-'));
+    t.after(() => rm(mount, { recursive: true }));
+    const shared = ['kubepods/memory.min', 'kubepods/memory.low', 'kubepods/burstable/memory.low'];
+    if (version === 2) {
+      await mkdir(join(mount, 'kubepods/burstable'), { recursive: true });
+      for (const file of ['cgroup.controllers', ...shared]) await writeFile(join(mount, file), '');
+    }
+    const memoryControls = { throttlingFactor: 1, protectsRequests: true, swapRatio: 0, allocatableBytes: 0 };
+    const size = { cpuMillis: 4000, memoryBytes: 2 ** 32, cpuPeriodUs: 20_000, memoryControls };
+    const options = { root: '/', log: silentLogger, mount, size, allocatable: size };
+    const cgroups = new PodCgroups({
+      ...options,
+      pods: () => [whole, equal, partly],
+      hasExclusiveCpus: (one) => one === equal,
+    });
+    for (const one of [whole, equal]) assert.ok(await cgroups.prepare(one));
+    const read = (...files: string[]) =>
+      Promise.all(files.map((file) => readFile(join(mount, file), 'utf8')));
+    const [ofWhole, ofEqual] = ['kubepods/burstable/podwhole', 'kubepods/podequal'];
+
+    if (version === 1) {
+      const files = [
+        `${ofWhole}/cpu.cfs_period_us`,
+        `${ofWhole}/cpu.cfs_quota_us`,
+        `${ofEqual}/cpu.cfs_quota_us`,
+      ];
+      assert.deepEqual(await read(...files.map((file) => `cpu/${file}`)), ['20000', '30000', '-1']);
+      assert.deepEqual(await readdir(join(mount, 'memory', ofEqual)), ['memory.limit_in_bytes']);
+      return;
+    }
+    const mib = (...amounts: number[]) => amounts.map((amount) => String(amount * 2 ** 20));
+    assert.deepEqual(await read(`${ofWhole}/cpu.max`, `${ofEqual}/cpu.max`), ['30000 20000', 'max 100000']);
+    assert.deepEqual(
+      await read(`${ofWhole}/memory.high`, `${ofEqual}/memory.min`, ...shared),
+      mib(64, 32, 64, 32, 32),
+    );
+
+    const plain = { ...size, memoryControls: undefined };
+    await new PodCgroups({ ...options, size: plain, pods: () => [equal] }).enforceAllocatable();
+    assert.deepEqual(await read(...shared), ['0', '0', '0']);
+  });
+}
+
+test('a container gets a quota for the configured period, unless it has exclusive CPUs', () => {
+  const size = { cpuMillis: 4000, memoryBytes: 2 ** 32, cpuPeriodUs: 20_000 };
+  const quotas = [false, true].map((isExclusive) => {
+    const { cpuQuotaUs, cpuPeriodUs } = containerResources(
+      equal,
+      { name: 'c', resources: { limits } },
+      size,
+      isExclusive,
+    );
+    return [cpuQuotaUs, cpuPeriodUs];
+  });
+  assert.deepEqual(quotas, [
+    [20_000, 20_000],
+    [undefined, undefined],
+  ]);
+});

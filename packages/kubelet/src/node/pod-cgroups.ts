@@ -1,15 +1,16 @@
-import { podQosClass } from '@kubelab/api';
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { constants, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { mkdir, readFile, rmdir, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { podQosClass } from '@kubelab/api';
 import { DEFAULT_BUCKETS, errorMessage, histogram, type Logger } from '@kubelab/component-base';
-import { harmless, hasCode } from '@kubelab/component-base/errors';
+import { harmless, hasCode, ifMissing } from '@kubelab/component-base/errors';
 import type { KubeletContext } from '../context.ts';
+import { classMemoryFiles } from '../core/memory-controls.ts';
 import {
   BEST_EFFORT_SETTINGS,
   burstableSettings,
-  cgroupFiles,
   type CgroupSettings,
+  cgroupFiles,
   NODE_PIDS,
   podCgroupSettings,
   QOS_FOLDERS,
@@ -33,6 +34,7 @@ export interface PodCgroupsOptions {
   readonly podPids?: number | undefined;
   /** All pods of the node that have not terminated. */
   readonly pods: () => readonly PodObject[];
+  readonly hasExclusiveCpus?: (pod: PodObject) => boolean;
   /** The mount point of the cgroup file system. */
   readonly mount?: string;
   /** Starts to time an operation, and returns a function that records its end. */
@@ -52,14 +54,10 @@ function controllersOf({ missingControllers = [] }: NodeSize): string[] {
 }
 
 /** Creates the manager of the pod cgroups, or returns undefined if this node does not use pod cgroups. */
-export function podCgroups({
-  clock,
-  facts,
-  flags,
-  log,
-  metrics,
-  workers,
-}: KubeletContext): PodCgroups | undefined {
+export function podCgroups(
+  { clock, facts, flags, log, metrics, workers }: KubeletContext,
+  hasExclusiveCpus: (pod: PodObject) => boolean,
+): PodCgroups | undefined {
   const { cgroupRoot: root, size, unreserved: allocatable } = facts;
   if (root === undefined || controllersOf(size).length === 0) return undefined;
   const time = (operation: string) => {
@@ -68,7 +66,16 @@ export function podCgroups({
       metrics.observe(DURATION, { operation_type: operation }, (clock.monotonic() - startMs) / 1000);
   };
   const podPids = flags['pod-max-pids'] > 0 ? flags['pod-max-pids'] : undefined;
-  return new PodCgroups({ root, log, size, allocatable, podPids, time, pods: () => workers.admitted() });
+  return new PodCgroups({
+    root,
+    log,
+    size,
+    allocatable,
+    podPids,
+    time,
+    hasExclusiveCpus,
+    pods: () => workers.admitted(),
+  });
 }
 
 /** Manages the parent cgroups of containers: `kubepods`, the QoS cgroups, and one cgroup per pod. */
@@ -108,6 +115,8 @@ export class PodCgroups {
         memoryBytes,
         pids: Math.max(NODE_PIDS, podPids),
       });
+      // An earlier configuration may have left protection behind.
+      if (size.memoryControls?.protectsRequests !== true) await this.#protect([]);
       return true;
     } catch (error) {
       log.warn('cannot enforce node allocatable, so pods may use reserved resources', {
@@ -125,8 +134,7 @@ export class PodCgroups {
     try {
       if (this.#isUnified) await this.#delegate(cgroup);
       await this.#weighClasses();
-      const { size, podPids: pids } = this.#options;
-      await this.#write(cgroup, { ...podCgroupSettings(pod, size), pids }, 'create');
+      await this.#write(cgroup, { ...this.#settingsOf(pod), pids: this.#options.podPids }, 'create');
       return cgroup;
     } catch (error) {
       this.#options.log.warn('pod-level limits are not enforced', {
@@ -144,8 +152,8 @@ export class PodCgroups {
   async resize(before: PodObject, pod: PodObject, change: () => Promise<void>): Promise<void> {
     const cgroup = this.parentOf(pod);
     if (cgroup === undefined) return change();
-    const old = podCgroupSettings(before, this.#options.size);
-    const wanted = podCgroupSettings(pod, this.#options.size);
+    const old = this.#settingsOf(before);
+    const wanted = this.#settingsOf(pod);
     try {
       await this.#write(cgroup, widest(old, wanted));
       await change();
@@ -190,6 +198,7 @@ export class PodCgroups {
       ),
     );
     done?.();
+    await this.#protectRequests();
   }
 
   /** Returns the UIDs of the pods that have a cgroup. */
@@ -216,7 +225,33 @@ export class PodCgroups {
     return join(this.#mount, this.#isUnified ? '' : (this.#controllers[0] ?? ''), cgroup);
   }
 
+  #settingsOf(pod: PodObject): CgroupSettings {
+    return podCgroupSettings(pod, this.#options.size, this.#options.hasExclusiveCpus?.(pod));
+  }
+
+  async #protectRequests(): Promise<void> {
+    if (this.#options.size.memoryControls?.protectsRequests === true)
+      await this.#protect(this.#options.pods());
+  }
+
+  /** Protects as much memory in the cgroups above the pods as `pods` request. */
+  async #protect(pods: readonly PodObject[]): Promise<void> {
+    if (!this.#isUnified) return;
+    const { all, burstable } = classMemoryFiles(pods);
+    for (const [folder, files] of [
+      ['', all],
+      [QOS_FOLDERS.Burstable, burstable],
+    ] as const) {
+      for (const [name, value] of Object.entries(files)) {
+        // Without the memory controller, the file does not exist.
+        const flag = constants.O_WRONLY | constants.O_TRUNC;
+        await writeFile(join(this.#mount, this.#parent + folder, name), value, { flag }).catch(ifMissing);
+      }
+    }
+  }
+
   async #weighClasses(): Promise<void> {
+    await this.#protectRequests();
     const burstable = burstableSettings(this.#options.pods());
     if (burstable.cpuShares === this.#burstableShares) return;
     this.#burstableShares = undefined;

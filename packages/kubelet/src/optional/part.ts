@@ -2,7 +2,13 @@ import { errorMessage } from '@kubelab/component-base';
 import type { KubeletContext } from '../context.ts';
 import type { Refusal } from '../core/admission.ts';
 import type { CpusetResources, DeviceMapping, Mount } from '../core/runtime.ts';
-import type { ContainerSpec, NodeObject, PodObject, PodStatus } from '../core/types.ts';
+import {
+  type ContainerSpec,
+  type NodeObject,
+  type PodObject,
+  type PodStatus,
+  podContainers,
+} from '../core/types.ts';
 import type { NodeReporter } from '../node/node-reporter.ts';
 import type { TokenManager } from '../objects/token-manager.ts';
 import type { DriversOfType } from '../plugins/plugin-set.ts';
@@ -48,6 +54,8 @@ export interface OptionalPart {
   /** Returns the resources and runtime options that this part gives a container that is about to start. */
   grant?(pod: PodObject, container: ContainerSpec): Grant | Promise<Grant>;
   completeStatus?(status: PodStatus, pod: PodObject): PodStatus;
+  /** Called when a pod has a new status, and when the kubelet has forgotten it. */
+  onPodChange?(podUid: string): void;
   /** Returns the reason why a running pod cannot be resized, or undefined if it can. */
   resizeProblem?(wanted: PodObject, allocated: PodObject): string | undefined;
   /** Called when the pod has terminated, and again when it is deleted. */
@@ -65,6 +73,16 @@ export interface Grant {
   readonly mounts?: readonly Mount[];
   readonly devices?: readonly DeviceMapping[];
   readonly annotations?: Readonly<Record<string, string>>;
+}
+
+/** Reports whether the container, or by default any container of the pod, has CPUs of its own. */
+export function hasExclusiveCpus(
+  parts: readonly OptionalPart[],
+  pod: PodObject,
+  container?: ContainerSpec,
+): boolean {
+  const containers = container === undefined ? podContainers(pod).map(({ spec }) => spec) : [container];
+  return parts.some((part) => containers.some(({ name }) => part.cpusOf?.(pod.metadata.uid, name).length));
 }
 
 /**

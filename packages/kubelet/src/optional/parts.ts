@@ -4,11 +4,11 @@
  */
 import { join } from 'node:path';
 import { pathExists } from '@kubelab/component-base/path-exists';
-import { type KubeletFlags, kubeletFlags, type KubeletFlagSpec } from '../flags.ts';
+import { type KubeletFlagSpec, type KubeletFlags, kubeletFlags } from '../flags.ts';
 import type { OptionalPart, PartContext } from './part.ts';
 
 type Needs = Readonly<
-  Record<'plugins' | 'topology' | 'cpus' | 'memory' | 'imageMounts' | 'cniPlugin', boolean>
+  Record<'plugins' | 'topology' | 'cpus' | 'memory' | 'imageMounts' | 'cniPlugin' | 'podsApi', boolean>
 >;
 type PartModule = { createPart(context: PartContext): OptionalPart | Promise<OptionalPart> };
 
@@ -21,6 +21,7 @@ const PARTS: readonly ((needs: Needs) => false | Promise<PartModule>)[] = [
   (needs) => needs.imageMounts && import('./image-mounts/part.ts'),
   (needs) => needs.cniPlugin && import('./cni-plugin/part.ts'),
   () => import('./certificates/part.ts'),
+  (needs) => needs.podsApi && import('./pods-api/part.ts'),
 ];
 
 /**
@@ -62,5 +63,6 @@ function needsOf({ facts, flags, folder, usesCniPlugin }: PartContext): Needs {
     memory,
     imageMounts,
     cniPlugin: usesCniPlugin,
+    podsApi: facts.pluginDir !== undefined && facts.gates.enabled('PodsAPI'),
   };
 }

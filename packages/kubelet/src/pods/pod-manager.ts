@@ -51,7 +51,7 @@ export class PodManager {
     deps.workers.awaitsManifests = true;
     this.#deps = {
       ...deps,
-      backoff: new Backoff(),
+      backoff: new Backoff(flags['max-container-restart-period']),
       starts: new Semaphore(flags['max-parallel-starts']),
       serviceVariables: new ServiceVariables(deps),
     };

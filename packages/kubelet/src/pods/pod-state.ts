@@ -241,6 +241,7 @@ export class PodState {
     this.#lastObserved = observed;
     this.#status = parts.reduce((sofar, part) => part.completeStatus?.(sofar, this.pod) ?? sofar, status);
     statuses.set(this.pod, this.#status);
+    for (const part of parts) part.onPodChange?.(this.pod.metadata.uid);
     if (this.#pendingSinceMs !== undefined && status.phase === 'Running')
       metrics.observe(START_DURATION, {}, (clock.monotonic() - this.#pendingSinceMs) / 1000);
     if (status.phase !== 'Pending') this.#pendingSinceMs = undefined;

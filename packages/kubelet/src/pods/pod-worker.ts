@@ -16,24 +16,24 @@
 import { ignoring, isPodReady, isPodTerminal, Pod } from '@kubelab/api';
 import { ENDED_BY_RESET } from '@kubelab/api/reset';
 import { currentCauses, Origin, resourcePath } from '@kubelab/client';
-import { DEFAULT_BUCKETS, histogram, logFailure, type Logger } from '@kubelab/component-base';
+import { DEFAULT_BUCKETS, histogram, type Logger, logFailure } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
-import { RUNS_KEPT } from '../core/garbage.ts';
 import type { Refusal } from '../core/admission.ts';
-import { planPod, type PodPlan } from '../core/plan-pod.ts';
+import { RUNS_KEPT } from '../core/garbage.ts';
+import { type PodPlan, planPod } from '../core/plan-pod.ts';
 import { isRolledBack } from '../core/pod-version.ts';
 import type { PodWorkerHandle } from '../core/pod-worker-registry.ts';
 import type { PendingResize } from '../core/resize.ts';
 import { RuntimeError, type RuntimeEvent } from '../core/runtime.ts';
 import {
   containerStatusesOf,
-  GRACE_SECONDS_DEFAULT,
   emptySnapshot,
+  GRACE_SECONDS_DEFAULT,
   type PodObject,
   type PodSnapshot,
 } from '../core/types.ts';
 import { admitPod } from './admit-pod.ts';
-import { carryOut, restartAll, SYNC_ERROR, type PassContext } from './carry-out.ts';
+import { carryOut, type PassContext, restartAll, SYNC_ERROR } from './carry-out.ts';
 import type { PodDeps } from './deps.ts';
 import { PodState } from './pod-state.ts';
 import { decideResize, resizeContainers } from './resize-containers.ts';
@@ -473,7 +473,7 @@ export class PodWorker implements PodWorkerHandle {
   }
 
   #dispose(): void {
-    const { backoff, images, prober, statuses, tokens } = this.#deps;
+    const { backoff, images, parts, prober, statuses, tokens } = this.#deps;
     this.stop();
     backoff.forget(`${this.uid}/`);
     prober.forget(this.uid);
@@ -481,6 +481,7 @@ export class PodWorker implements PodWorkerHandle {
     tokens.forget(this.uid);
     statuses.forget(this.uid);
     this.#onGone();
+    for (const part of parts) part.onPodChange?.(this.uid);
   }
 }
 

@@ -16,8 +16,10 @@ import {
 import { containerResources, limitOf } from '../core/resources.ts';
 import type { ContainerRecord } from '../core/runtime.ts';
 import { type ContainerSpec, newestByName, type PodSnapshot, podContainers } from '../core/types.ts';
+import { hasExclusiveCpus } from '../optional/part.ts';
 import type { VolumeResize } from '../volumes/memory-volumes.ts';
 import { killContainer, type PassContext } from './carry-out.ts';
+import { controlMemory } from './start-container.ts';
 
 /** The retry interval for a deferred resize, which may fit once other pods have terminated. */
 const RETRY_MS = 5_000;
@@ -106,7 +108,7 @@ export async function resizeContainers(context: PassContext, snapshot: PodSnapsh
   const changes = podContainers(pod).flatMap(({ spec }): Change[] => {
     const record = records.get(spec.name);
     if (record?.state !== 'running') return [];
-    const wanted = containerResources(pod, spec, deps.facts.size);
+    const wanted = containerResources(pod, spec, deps.facts.size, hasExclusiveCpus(deps.parts, pod, spec));
     const change = resourceChange(spec, record, wanted, podState.applied.get(spec.name));
     return change === undefined ? [] : [{ spec, record, ...change }];
   });
@@ -147,6 +149,7 @@ async function resizeInPlace(
   const update = async () => {
     for (const { spec, record, resources } of changes) {
       await deps.runtime.updateContainerResources(record.id, resources);
+      await controlMemory(deps, pod, spec, record.id);
       podState.applied.set(spec.name, spec.resources); // RESIZE-1
       podState.snapshot = undefined;
     }

@@ -21,6 +21,7 @@ import {
   secretTexts,
 } from '../core/env.ts';
 import { expandAll } from '../core/expand.ts';
+import { containerMemoryFiles } from '../core/memory-controls.ts';
 import { containerHash } from '../core/names.ts';
 import type { StartAction } from '../core/plan-pod.ts';
 import { addressesOf } from '../core/pod-status.ts';
@@ -49,8 +50,8 @@ import { textOrEmpty } from '../files.ts';
 import { ImageError } from '../images/image-manager.ts';
 import { fieldContext } from '../machine/node-facts.ts';
 import { unmappedIdProblem } from '../machine/user-namespace.ts';
-import type { Grant } from '../optional/part.ts';
-import { hasOomGroups, killAsGroup } from '../runtime/oom-group.ts';
+import { type Grant, hasExclusiveCpus } from '../optional/part.ts';
+import { isCgroupV2, killAsGroup, writeMemoryFiles } from '../runtime/container-cgroup.ts';
 import { readInVolume } from '../volumes/read-in-volume.ts';
 import type { VolumePaths } from '../volumes/volume-manager.ts';
 import { type PodDeps, podText, runtimeFeatures } from './deps.ts';
@@ -128,9 +129,24 @@ export async function startContainer(deps: PodDeps, input: StartInput): Promise<
     await killAsGroup(deps.runtime, id).catch((err: unknown) =>
       deps.log.warn('an OOM kill may end only one process of the container', { container: spec.name, err }),
     );
+  await controlMemory(deps, pod, spec, id).catch((error: unknown) =>
+    deps.event(pod, 'Warning', 'Failed', `Error: cannot configure memory: ${errorMessage(error)}`, spec.name),
+  );
   const record = await deps.runtime.containerStatus(id);
   deps.event(pod, 'Normal', 'Started', 'Container started', spec.name);
   return record;
+}
+
+/** Applies the node's settings for memory throttling, protection and swap to a running container. */
+export async function controlMemory(
+  { facts, runtime }: PodDeps,
+  pod: PodObject,
+  spec: ContainerSpec,
+  id: string,
+): Promise<void> {
+  const { memoryControls } = facts.size;
+  if (memoryControls !== undefined)
+    await writeMemoryFiles(runtime, id, containerMemoryFiles(pod, spec, memoryControls));
 }
 
 async function withIdProblem(pod: PodObject, error: unknown): Promise<string> {
@@ -198,9 +214,9 @@ async function containerConfig(deps: PodDeps, input: StartInput): Promise<Contai
       targetContainerId: targetOf(input),
       cgroupParent: deps.cgroups?.parentOf(pod),
       resources: {
-        ...containerResources(pod, spec, facts.size),
+        ...containerResources(pod, spec, facts.size, hasExclusiveCpus(deps.parts, pod, spec)),
         ...granted.cpuset,
-        ...(!flags['single-process-oom-kill'] && !deps.runtime.isHollow && { isOomGroup: hasOomGroups() }),
+        ...(!flags['single-process-oom-kill'] && !deps.runtime.isHollow && { isOomGroup: isCgroupV2() }),
       },
       isTask: isTask(pod, action.container),
       podAnnotations: pod.metadata.annotations,

@@ -58,6 +58,7 @@ const VERBS: Readonly<Record<string, string>> = {
 export function subresourcesOf(url: string): readonly string[] {
   const first = url.split(/[/?]/)[1];
   switch (first) {
+    case 'checkpoint':
     case 'stats':
     case 'metrics':
     case 'statusz':

@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ComponentContext } from '@kubelab/component-base';
-import { FeatureGates } from '@kubelab/component-base/feature-gates';
 import { servingCertificate } from '../certificates/serving.ts';
 import { kubeletConfiguration } from '../config-file.ts';
 import type { KubeletOptions } from '../context.ts';
@@ -29,7 +28,7 @@ export async function servePort(
     ...context,
     nodeName,
     rootDir: flags['root-dir'],
-    machine: { cpu: size.cpuMillis / 1000, memoryBytes: size.memoryBytes },
+    machine: { cpu: size.cpuMillis / 1000, memoryBytes: size.memoryBytes, cpuPeriodUs: size.cpuPeriodUs },
     startedAtMs: clock.now(),
     // A static pod's object never has a status, because the API server only has its mirror pod.
     pods: () =>
@@ -39,7 +38,7 @@ export async function servePort(
       }),
     volumeUsage: (pod) => volumes.usage(pod),
   });
-  context.metrics.onScrape(new FeatureGates(flags['feature-gates']).collect);
+  context.metrics.onScrape(facts.gates.collect);
   void metrics.run(signal);
   const issued = join(facts.certDir, 'kubelet-server-current.pem');
   const serve = async () => {
@@ -53,6 +52,9 @@ export async function servePort(
       certFile: flags['tls-cert-file'] ?? issued,
       keyFile: flags['tls-private-key-file'] ?? issued,
       authorizer: new Authorizer({ ...context, nodeName }),
+      checkpointDir: facts.gates.enabled('ContainerCheckpoint')
+        ? join(flags['root-dir'], 'checkpoints')
+        : undefined,
       pods: () => pods.pods(),
       find: (namespace, name) => pods.find(namespace, name),
       podIps: ({ metadata }) => pods.byUid.get(metadata.uid)?.podIps ?? [],

@@ -14,6 +14,7 @@ import type { KubeletFlags } from '../flags.ts';
 import { HttpError } from '../http-error.ts';
 import { Attacher } from './attach.ts';
 import type { Authorizer } from './authorizer.ts';
+import { checkpoint } from './checkpoint.ts';
 import { dialPod, dialPodIp } from './dial-pod.ts';
 import { isWholeLog, logQuery, runForLog, sendLog } from './logs.ts';
 import type { MetricsEndpoints } from './metrics/endpoints.ts';
@@ -32,6 +33,8 @@ export interface KubeletServerOptions extends Pick<KubeletContext, 'runtime' | '
   /** The health checks that `/healthz` runs. */
   readonly checks: Readonly<Record<string, () => boolean>>;
   readonly authorizer: Authorizer;
+  /** Undefined if the feature gate `ContainerCheckpoint` is off. */
+  readonly checkpointDir?: string | undefined;
   pods(): readonly PodObject[];
   find(namespace: string, name: string): PodObject | undefined;
   podIps(pod: PodObject): readonly string[];
@@ -108,7 +111,7 @@ async function serve(options: Endpoints, request: IncomingMessage, response: Ser
     if (url === null) throw new HttpError(400, '400 Bad Request');
     options.metrics.countRequest(request.method, url.pathname);
     await options.authorizer.authorize(request);
-    await route(options, url, response);
+    await route(options, request.method, url, response);
   } catch (error) {
     const code = error instanceof HttpError ? error.status : 500;
     if (code === 500) logFailure(options.log, 'request failed', error, { path: request.url?.split('?')[0] });
@@ -117,8 +120,13 @@ async function serve(options: Endpoints, request: IncomingMessage, response: Ser
   }
 }
 
-async function route(options: Endpoints, url: URL, response: ServerResponse): Promise<void> {
-  const { runtime, attacher } = options;
+async function route(
+  options: Endpoints,
+  method: string | undefined,
+  url: URL,
+  response: ServerResponse,
+): Promise<void> {
+  const { runtime, attacher, checkpointDir } = options;
   const [what, namespace, podName, container] = pathOf(url);
   if (what === 'healthz') {
     const { code, text } = runHealthChecks(options.checks, url, options.metrics.health);
@@ -135,7 +143,13 @@ async function route(options: Endpoints, url: URL, response: ServerResponse): Pr
     sendJson(response, await options.metrics.summary());
   } else if (what === 'metrics' || what === 'flagz' || what === 'statusz') {
     await serveDebugPage(options, what, namespace, response);
+  } else if (what === 'checkpoint' && checkpointDir !== undefined) {
+    allowOnly(method, 'POST');
+    const pod = podOf(options, namespace, podName);
+    const path = await checkpoint({ ...options, checkpointDir }, pod, container ?? '', url.searchParams);
+    sendJson(response, { items: [path] });
   } else if (what === 'logs') {
+    allowOnly(method, 'GET', 'HEAD', 'POST');
     await serveNodeLogs(options.nodeLogs, url, response);
   } else if (what === 'containerLogs') {
     const pod = podOf(options, namespace, podName);
@@ -200,6 +214,10 @@ async function upgrade(
   } catch (error) {
     refuseUpgrade(socket, error instanceof HttpError ? error.status : 500, errorMessage(error));
   }
+}
+
+function allowOnly(method: string | undefined, ...allowed: readonly string[]): void {
+  if (!allowed.includes(method ?? '')) throw new HttpError(405, '405: Method Not Allowed');
 }
 
 function podList(items: readonly object[]): object {

@@ -12,6 +12,7 @@ import {
 import { replaceFile } from '@kubelab/component-base/durable-files';
 import { expecting, harmless } from '@kubelab/component-base/errors';
 import { removeTree } from '@kubelab/component-base/remove-tree';
+import { StatusCode } from '@kubelab/rpc';
 import type { KubeletContext } from '../../context.ts';
 import { secretTexts } from '../../core/env.ts';
 import type { PodObject } from '../../core/types.ts';
@@ -22,9 +23,9 @@ import { takeOwnership } from '../../volumes/ownership.ts';
 import { VolumeError } from '../../volumes/volume-error.ts';
 import type { UsageFigures } from '../../volumes/volume-usage.ts';
 import {
+  type CsiRequest,
   capabilityOf,
   checkLifecycleMode,
-  type CsiRequest,
   podInfo,
   type SecretRef,
   takesGroup,
@@ -39,6 +40,8 @@ export interface CsiVolumesOptions extends Pick<KubeletContext, 'nodeName' | 'cl
   driver(name: string): CsiDriver | undefined;
   /** Called when the result of `inUse` has changed. */
   onChange?(): void;
+  /** Called if a volume cannot be attached because the node has too many. */
+  onLimitReached?(pod: PodObject, driver: string, why: string): Promise<void>;
 }
 
 /** Stored next to a mount, so that the kubelet can unmount it even if it no longer knows the pod. */
@@ -119,7 +122,7 @@ export class CsiVolumes {
     checkLifecycleMode(request, rules.volumeLifecycleModes);
     const isAttached = !request.isEphemeral && rules.attachRequired !== false;
     await this.#inTurn(request, async () => {
-      const publishContext = isAttached ? await this.#attachment(request) : {};
+      const publishContext = isAttached ? await this.#attachment(pod, request) : {};
       const volumeCapability = capabilityOf(request, driver);
       const stagingPath = driver.stages && !request.isEphemeral ? this.#stagingPath(request) : '';
       const shared = { volumeId: request.handle, publishContext, volumeCapability };
@@ -322,7 +325,10 @@ export class CsiVolumes {
    * Waits until the driver's controller has attached the volume to this node. Returns the attachment's
    * metadata.
    */
-  async #attachment({ driver, handle, name: volume }: CsiRequest): Promise<Readonly<Record<string, string>>> {
+  async #attachment(
+    pod: PodObject,
+    { driver, handle, name: volume }: CsiRequest,
+  ): Promise<Readonly<Record<string, string>>> {
     const { client, clock, nodeName } = this.#options;
     const name = attachmentName(driver, handle, nodeName);
     const endMs = clock.monotonic() + ATTACH_MS;
@@ -331,6 +337,10 @@ export class CsiVolumes {
       const status = (await client.get(VolumeAttachment, { name }).catch(ignoring('NotFound')))?.status;
       if (status?.attached === true) return status.attachmentMetadata ?? {};
       problem = status?.attachError?.message ?? problem;
+      if (status?.attachError?.errorCode === StatusCode.RESOURCE_EXHAUSTED) {
+        await this.#options.onLimitReached?.(pod, driver, problem);
+        break;
+      }
       await clock.sleep(ATTACH_POLL_MS);
     }
     throw new VolumeError(`volume ${volume} is not attached to this node: ${problem}`);

@@ -5,7 +5,8 @@ import { Channel } from '@kubelab/rpc/client';
 export interface CsiDriver {
   readonly name: string;
   readonly nodeId: string;
-  readonly volumesMax: number | undefined;
+  /** How many volumes can be attached to the node. It may change, for example with its network cards. */
+  volumesMax: number | undefined;
   readonly topology: Readonly<Record<string, string>>;
   /** Whether volumes are staged once for the node before they are published to each pod. */
   readonly stages: boolean;
@@ -22,6 +23,7 @@ export interface CsiDriver {
 }
 
 export type NodeCall =
+  | 'NodeGetInfo'
   | 'NodeStageVolume'
   | 'NodeUnstageVolume'
   | 'NodePublishVolume'
@@ -45,6 +47,11 @@ interface NodeInfo {
 
 interface Capabilities {
   readonly capabilities: readonly { readonly rpc: { readonly type: number } | null }[];
+}
+
+/** Asks the driver for its volume limit again. */
+export async function refreshLimit(driver: CsiDriver): Promise<void> {
+  driver.volumesMax = Number((await driver.call<NodeInfo>('NodeGetInfo', {})).maxVolumesPerNode) || undefined;
 }
 
 /** Connects to a driver, and calls `NodeGetInfo` and `NodeGetCapabilities`. */

@@ -150,13 +150,18 @@ export const STOP_SIGNAL_ANNOTATION = 'kubelab.dev/stop-signal';
 /** Stores the container's initial resources, because CRI does not return them before version 1.27. */
 export const RESOURCES_ANNOTATION = 'kubelab.dev/resources';
 
-function appliedOf({ cpuShares = 0, cpuQuotaUs = 0, memoryBytes = 0 }: ContainerResources): AppliedResources {
-  return { cpuShares, cpuQuotaUs, memoryBytes };
+function appliedOf({
+  cpuShares = 0,
+  cpuQuotaUs = 0,
+  cpuPeriodUs,
+  memoryBytes = 0,
+}: ContainerResources): AppliedResources {
+  return { cpuShares, cpuQuotaUs, cpuPeriodUs, memoryBytes };
 }
 
-export function resourcesMessage({ cpuShares, cpuQuotaUs, memoryBytes }: AppliedResources) {
+export function resourcesMessage({ cpuShares, cpuQuotaUs, cpuPeriodUs, memoryBytes }: AppliedResources) {
   return {
-    cpuPeriod: CPU_PERIOD_US,
+    cpuPeriod: cpuPeriodUs ?? CPU_PERIOD_US,
     cpuQuota: cpuQuotaUs === 0 ? -1 : cpuQuotaUs,
     cpuShares,
     // Setting the memory-plus-swap limit equal to the memory limit disables swap.

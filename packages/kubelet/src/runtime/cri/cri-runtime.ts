@@ -181,6 +181,8 @@ function containerCalls({ options, client, inventory }: Context) {
       await client.call('UpdateContainerResources', { containerId: id, linux: resourcesMessage(resources) });
       inventory.updatedResources.set(id, resources);
     },
+    checkpointContainer: (id, location, timeout) =>
+      client.call('CheckpointContainer', { containerId: id, location, timeout }),
     updateContainerCpus: (id, cpusetCpus) =>
       client.call('UpdateContainerResources', { containerId: id, linux: { cpusetCpus } }),
   } satisfies Partial<Runtime>;

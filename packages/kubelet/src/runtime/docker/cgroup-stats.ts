@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { attempt } from '@kubelab/component-base';
 import { expecting } from '@kubelab/component-base/errors';
-import type { ContainerStats, InterfaceStats } from '../../core/runtime.ts';
+import type { ContainerStats, InterfaceStats, Pressure, Pressures } from '../../core/runtime.ts';
 import { cgroupFolders, UNIFIED } from './cgroup-folders.ts';
 
 type Counted = Omit<ContainerStats, 'network'>;
@@ -47,6 +47,10 @@ export async function cgroupStats(
     network,
     ...(events !== undefined && { oomKills: fields(events)('oom_kill') }),
     ...(ofPod !== undefined && { podThrottling: throttling(ofPod) }),
+    ...(unified !== undefined && {
+      pressure: pressures(unified),
+      podPressure: ofPod === undefined ? undefined : pressures(parent),
+    }),
     ...(processes === undefined ? {} : { processCount: Number(processes) }),
     ...(members !== undefined && { threadGroupCount: members.match(/\d+/g)?.length ?? 0 }),
   };
@@ -97,6 +101,23 @@ export function statsV2(folder: string, nowMs: number): Counted | undefined {
     pageFaults: memoryOf('pgfault'),
     majorPageFaults: memoryOf('pgmajfault'),
   };
+}
+
+function pressures(folder: string): Pressures | undefined {
+  const [cpu, memory, io] = ['cpu', 'memory', 'io'].map((name) =>
+    pressure(readIn(folder, `${name}.pressure`)),
+  );
+  return cpu && memory && io && { cpu, memory, io };
+}
+
+/** Parses lines such as `some avg10=0.50 avg60=0.10 avg300=0.02 total=1234`. */
+function pressure(text: string | undefined): Pressure | undefined {
+  if (text === undefined) return undefined;
+  const line = (kind: string) => {
+    const of = (name: string) => Number(new RegExp(`^${kind}.* ${name}=(\\S+)`, 'm').exec(text)?.[1] ?? 0);
+    return { total: of('total'), avg10: of('avg10'), avg60: of('avg60'), avg300: of('avg300') };
+  };
+  return { full: line('full'), some: line('some') };
 }
 
 /** Parses `cpu.stat`, whose time is in nanoseconds in cgroup v1 and in microseconds in v2. */

@@ -128,7 +128,7 @@ function hostConfig(
     // exceeds the machine's number of cores.
     ...(resources.cpuQuotaUs === undefined
       ? {}
-      : { CpuPeriod: CPU_PERIOD_US, CpuQuota: resources.cpuQuotaUs }),
+      : { CpuPeriod: resources.cpuPeriodUs ?? CPU_PERIOD_US, CpuQuota: resources.cpuQuotaUs }),
     // Setting `MemorySwap` equal to `Memory` disables swap.
     ...(resources.memoryBytes === undefined
       ? {}

@@ -137,11 +137,11 @@ export async function dockerRuntime(options: DockerRuntimeOptions): Promise<Runt
     removeContainer: (id) => callUnlessDone(engine.getContainer(id).remove({ force: true, v: true })),
     containerStatus: async (id) => containerRecord(await call(engine.getContainer(id).inspect())),
 
-    updateContainerResources: (id, { cpuShares, cpuQuotaUs, memoryBytes }) =>
+    updateContainerResources: (id, { cpuShares, cpuQuotaUs, cpuPeriodUs, memoryBytes }) =>
       call(
         engine.getContainer(id).update({
           CpuShares: cpuShares,
-          CpuPeriod: CPU_PERIOD_US,
+          CpuPeriod: cpuPeriodUs ?? CPU_PERIOD_US,
           CpuQuota: cpuQuotaUs === 0 ? -1 : cpuQuotaUs,
           ...(memoryBytes === 0 ? {} : { Memory: memoryBytes, MemorySwap: memoryBytes }),
         }),

@@ -12,7 +12,11 @@ export interface MetricsDeps
   extends Pick<KubeletContext, 'runtime' | 'log' | 'clock' | 'nodeName' | 'metrics'> {
   readonly rootDir: string;
   /** The declared resources of the node. */
-  readonly machine: { readonly cpu: number; readonly memoryBytes: number };
+  readonly machine: {
+    readonly cpu: number;
+    readonly memoryBytes: number;
+    readonly cpuPeriodUs?: number | undefined;
+  };
   readonly startedAtMs: number;
   pods(): readonly PodObject[];
   readonly volumeUsage: VolumeFiguresDeps['volumeUsage'];

@@ -1,6 +1,6 @@
 import { parseQuantity } from '@kubelab/api';
 import type { ContainerStats } from '../../core/runtime.ts';
-import { type ContainerSpec, podContainers, type PodObject } from '../../core/types.ts';
+import { type ContainerSpec, type PodObject, podContainers } from '../../core/types.ts';
 import type { Sample, StatsSampler } from './sampler.ts';
 
 export interface ContainerFigures {
@@ -124,6 +124,13 @@ const SUMMED = [
   'pageFaults',
   'majorPageFaults',
 ] as const satisfies readonly (keyof ContainerStats)[];
+
+/** Returns the sum of a pod's containers, with the figures that only the pod's own cgroup has. */
+export function podSample(containers: readonly ContainerFigures[]): Sample | undefined {
+  const sum = sumOf(containers.map(({ sample }) => sample));
+  const { podThrottling, podPressure } = containers[0]?.sample ?? {};
+  return sum && { ...sum, ...podThrottling, pressure: podPressure };
+}
 
 /**
  * Sums the samples of a pod's containers. Network counters are not added up, because the containers share one

@@ -4,7 +4,7 @@ import { QOS_FOLDERS } from '../../core/pod-cgroup.ts';
 import { CPU_PERIOD_US, type PodSandbox } from '../../core/runtime.ts';
 import type { PodObject } from '../../core/types.ts';
 import { PAUSE_IMAGE } from '../../runtime/pause-archive.ts';
-import { type ContainerFigures, type PodFigures, sumOf } from './figures.ts';
+import { type ContainerFigures, type PodFigures, podSample, sumOf } from './figures.ts';
 import type { Sample } from './sampler.ts';
 
 interface Figures {
@@ -100,6 +100,50 @@ const COUNTED: readonly (readonly [
     (one) => one.oomKills,
   ],
   [
+    counter(
+      'container_pressure_cpu_waiting_seconds_total',
+      'Time in which some tasks waited for a CPU.',
+      CGROUP,
+    ),
+    (one) => one.pressure && one.pressure.cpu.some.total / 1e6,
+  ],
+  [
+    counter(
+      'container_pressure_cpu_stalled_seconds_total',
+      'Time in which all tasks waited for a CPU.',
+      CGROUP,
+    ),
+    (one) => one.pressure && one.pressure.cpu.full.total / 1e6,
+  ],
+  [
+    counter(
+      'container_pressure_memory_waiting_seconds_total',
+      'Time in which some tasks waited for memory.',
+      CGROUP,
+    ),
+    (one) => one.pressure && one.pressure.memory.some.total / 1e6,
+  ],
+  [
+    counter(
+      'container_pressure_memory_stalled_seconds_total',
+      'Time in which all tasks waited for memory.',
+      CGROUP,
+    ),
+    (one) => one.pressure && one.pressure.memory.full.total / 1e6,
+  ],
+  [
+    counter(
+      'container_pressure_io_waiting_seconds_total',
+      'Time in which some tasks waited for I/O.',
+      CGROUP,
+    ),
+    (one) => one.pressure && one.pressure.io.some.total / 1e6,
+  ],
+  [
+    counter('container_pressure_io_stalled_seconds_total', 'Time in which all tasks waited for I/O.', CGROUP),
+    (one) => one.pressure && one.pressure.io.full.total / 1e6,
+  ],
+  [
     gauge('container_last_seen', 'The time of the measurement.', CGROUP),
     (one) => Math.round(one.atMs / 1000),
   ],
@@ -136,7 +180,11 @@ const MEMORY = gauge('machine_memory_bytes', "The node's memory.");
 const SCRAPE_ERROR = gauge('container_scrape_error', 'Always 0, because an error fails the scrape.');
 
 interface CadvisorFigures extends Figures {
-  readonly machine: { readonly cpu: number; readonly memoryBytes: number };
+  readonly machine: {
+    readonly cpu: number;
+    readonly memoryBytes: number;
+    readonly cpuPeriodUs?: number | undefined;
+  };
   readonly sandboxes: readonly Pick<PodSandbox, 'id' | 'pod' | 'isReady'>[];
 }
 
@@ -151,12 +199,11 @@ export function collectCadvisor(scrape: Metrics, { node, pods, machine, sandboxe
     setNetwork(scrape, whole, node);
   }
   for (const { pod, containers } of pods) {
-    const [first] = containers;
-    const sum = sumOf(containers.map(({ sample }) => sample));
-    if (first === undefined || sum === undefined) continue;
+    const sum = podSample(containers);
+    if (sum === undefined) continue;
     const id = podCgroupOf(pod);
     const labels = { ...whole, id, ...placeOf(pod) };
-    setUsage(scrape, labels, { ...sum, ...first.sample.podThrottling });
+    setUsage(scrape, labels, sum);
     // The network namespace belongs to the pause container.
     const name = sandboxes.find((one) => one.isReady && one.pod.uid === pod.metadata.uid)?.id;
     setNetwork(
@@ -166,7 +213,7 @@ export function collectCadvisor(scrape: Metrics, { node, pods, machine, sandboxe
     );
     for (const container of containers) {
       setUsage(scrape, containerLabels(pod, container), container.sample);
-      setSpec(scrape, containerLabels(pod, container), container);
+      setSpec(scrape, containerLabels(pod, container), container, machine.cpuPeriodUs);
     }
   }
   scrape.set(CORES, {}, machine.cpu);
@@ -188,13 +235,18 @@ function setNetwork(scrape: Metrics, labels: CgroupLabels, { network, atMs }: Sa
       scrape.set(metric, { ...labels, interface: one.name }, one[field], atMs);
 }
 
-function setSpec(scrape: Metrics, labels: CgroupLabels, { spec, startedAtMs }: ContainerFigures): void {
+function setSpec(
+  scrape: Metrics,
+  labels: CgroupLabels,
+  { spec, startedAtMs }: ContainerFigures,
+  periodUs = CPU_PERIOD_US,
+): void {
   const { cpu, memory = 0 } = spec.resources?.limits ?? {};
   const amount = (quantity: string | number) => Number(parseQuantity(quantity).nanos) / 1e9;
   scrape.set(START_TIME, labels, startedAtMs / 1000);
   scrape.set(MEMORY_LIMIT, labels, amount(memory));
-  scrape.set(CPU_PERIOD, labels, CPU_PERIOD_US);
-  if (cpu !== undefined) scrape.set(CPU_QUOTA, labels, Math.round(amount(cpu) * CPU_PERIOD_US));
+  scrape.set(CPU_PERIOD, labels, periodUs);
+  if (cpu !== undefined) scrape.set(CPU_QUOTA, labels, Math.round(amount(cpu) * periodUs));
 }
 
 function placeOf({ metadata }: PodObject) {

@@ -10,11 +10,21 @@ const MIB = 2 ** 20;
 const limited = { name: 'app', resources: { limits: { memory: '32Mi' } } };
 const used = { rootfs: { usedBytes: 100, inodesUsed: 5 }, logs: { usedBytes: 20, inodesUsed: 2 } };
 
+const stalled = (total: number) => {
+  const some = { total, avg10: 0, avg60: 0, avg300: 0 };
+  return { cpu: { some, full: some }, memory: { some, full: some }, io: { some, full: some } };
+};
+
 /** Each container uses 8 MiB and has three processes. */
 async function summaryOf(specs: ContainerSpec[], usage: ContainerDiskUsage) {
   const metadata = { name: 'web', namespace: 'shop', uid: 'u', resourceVersion: '1', creationTimestamp: '' };
   const containers = specs.map((spec) => {
-    const sample = { ...declaredSample({ name: '' }, 0, 1), threadGroupCount: 3 };
+    const sample = {
+      ...declaredSample({ name: '' }, 0, 1),
+      threadGroupCount: 3,
+      pressure: stalled(1),
+      podPressure: stalled(2),
+    };
     return { name: spec.name, id: spec.name, image: '', startedAtMs: 0, spec, sample };
   });
   const files = new Map(specs.map(({ name }) => [name, usage]));
@@ -49,4 +59,16 @@ test('the summary leaves out values that are unknown or have no limit', async ()
   assert.equal(memory.availableBytes, undefined);
   assert.equal(containers[1].memory.availableBytes, undefined);
   assert.deepEqual([ephemeral.usedBytes, ephemeral.inodesUsed], [240, undefined]);
+});
+
+test("the summary has the pressure of containers and of the pod's own cgroup", async () => {
+  const [pod] = (await summaryOf([limited], used)).pods;
+  const totals = ({ cpu, memory, io }: typeof pod) => [cpu, memory, io].map(({ psi }) => psi.some.total);
+  assert.deepEqual(
+    [totals(pod.containers[0]), totals(pod)],
+    [
+      [1, 1, 1],
+      [2, 2, 2],
+    ],
+  );
 });

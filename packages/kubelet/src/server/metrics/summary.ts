@@ -4,7 +4,7 @@ import { limitOf } from '../../core/resources.ts';
 import type { ContainerDiskUsage, FileUsage } from '../../core/runtime.ts';
 import { processSignal } from '../../node/node-signals.ts';
 import { diskFigures } from '../../volumes/volume-usage.ts';
-import { type PodFigures, sumOf } from './figures.ts';
+import { type PodFigures, podSample, sumOf } from './figures.ts';
 import type { Sample } from './sampler.ts';
 import type { VolumeFigures } from './volume-figures.ts';
 
@@ -44,7 +44,7 @@ export async function statsSummary(
     },
     pods: pods.map(({ pod, containers }) => {
       const { name, namespace, uid } = pod.metadata;
-      const sum = sumOf(containers.map(({ sample }) => sample));
+      const sum = podSample(containers);
       const files = containers.flatMap(({ id }) => Object.values<FileUsage>({ ...node.files?.get(id) }));
       const processCount = total(containers.map(({ sample }) => sample.threadGroupCount));
       return {
@@ -112,12 +112,13 @@ type VolumesOfPod = ReturnType<Awaited<ReturnType<VolumeFigures['of']>>['get']>;
 function usage(sample: Sample | undefined, limitBytes: number) {
   if (sample === undefined) return {};
   const time = rfc3339(sample.atMs);
-  const { usageNanoCores, workingSetBytes } = sample;
+  const { usageNanoCores, workingSetBytes, pressure } = sample;
   return {
     cpu: {
       time,
       ...(usageNanoCores === undefined ? {} : { usageNanoCores }),
       usageCoreNanoSeconds: sample.cpuNanoseconds,
+      ...(pressure && { psi: pressure.cpu }),
     },
     memory: {
       time,
@@ -127,7 +128,9 @@ function usage(sample: Sample | undefined, limitBytes: number) {
       rssBytes: sample.rssBytes,
       pageFaults: sample.pageFaults,
       majorPageFaults: sample.majorPageFaults,
+      ...(pressure && { psi: pressure.memory }),
     },
+    ...(pressure && { io: { time, psi: pressure.io } }),
   };
 }
 

@@ -1,5 +1,5 @@
-import { existsSync } from 'node:fs';
 import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { appendFile, mkdir, rm, symlink, truncate } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
@@ -24,6 +24,7 @@ export interface FolderDriverOptions {
    * privileges.
    */
   readonly mounts: boolean;
+  readonly volumesMax?: number;
 }
 
 interface NodeRequest {
@@ -74,7 +75,7 @@ export async function startFolderDriver(options: FolderDriverOptions): Promise<F
     unary: {
       NodeGetInfo: () => ({
         nodeId,
-        maxVolumesPerNode: 8,
+        maxVolumesPerNode: options.volumesMax ?? 8,
         accessibleTopology: { segments: { [`${name}/node`]: nodeId } },
       }),
       NodeGetCapabilities: () => ({

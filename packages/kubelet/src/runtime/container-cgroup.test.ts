@@ -3,9 +3,9 @@ import { mkdirSync, mkdtempDisposableSync, readFileSync, rmSync, writeFileSync }
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
-import { killAsGroup } from './oom-group.ts';
+import { killAsGroup, writeMemoryFiles } from './container-cgroup.ts';
 
-test("on cgroup v2, an OOM kill is set to end the container's whole cgroup, and no other", async () => {
+test("on cgroup v2, the OOM group and memory controls are set in the container's cgroup, and no other", async () => {
   using root = mkdtempDisposableSync(join(tmpdir(), 'oom-group-'));
   const at = (path: string) => join(root.path, path);
   const write = (path: string, text: string) => {
@@ -25,6 +25,11 @@ test("on cgroup v2, an OOM kill is set to end the container's whole cgroup, and 
     ['0', '0', '0'],
   );
   assert.equal(await after('c0ffee', 7), '1');
+
+  const high = join(dirname(file), 'memory.high');
+  write(high, 'max');
+  await writeMemoryFiles({ containerPid: async () => 7 }, 'c0ffee', { 'memory.high': '4096' }, root.path);
+  assert.equal(readFileSync(at(high), 'utf8'), '4096');
 
   const kill = join(dirname(file), 'cgroup.kill');
   write(kill, '');
