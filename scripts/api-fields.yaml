@@ -82,12 +82,15 @@ api/selectors:
 apiserver:
   ApiextensionsV1ServiceReference: name namespace path port
   ApiextensionsV1WebhookClientConfig: caBundle service url
-  DeleteOptions: apiVersion dryRun gracePeriodSeconds kind orphanDependents preconditions propagationPolicy
-  Info: buildDate compiler gitCommit gitTreeState gitVersion goVersion major minor platform
-  ListMeta: continue remainingItemCount resourceVersion
+  DeleteOptions: apiVersion dryRun gracePeriodSeconds ignoreStoreReadErrorWithClusterBreakingPotential kind orphanDependents preconditions
+    propagationPolicy
+  Info: buildDate compiler emulationMajor emulationMinor gitCommit gitTreeState gitVersion goVersion major minCompatibilityMajor
+    minCompatibilityMinor minor platform
+  ListMeta: continue remainingItemCount resourceVersion shardInfo
   ObjectMeta: annotations creationTimestamp deletionGracePeriodSeconds deletionTimestamp finalizers generateName generation labels
     name namespace resourceVersion uid
   Preconditions: resourceVersion uid
+  ShardInfo: selector
   UserInfo: extra groups uid username
   WatchEvent: object type
 
@@ -641,9 +644,6 @@ scheduler/optional/devices:
   ResourceSliceSpec: allNodes devices driver nodeName nodeSelector perDeviceNodeSelection pool sharedCounters skipNodeOperations
 
 missing-without-warning:
-  DeleteOptions: ignoreStoreReadErrorWithClusterBreakingPotential
-  Info: emulationMajor emulationMinor minCompatibilityMajor minCompatibilityMinor
-  ListMeta: shardInfo
   PodGroup: status
   CompositePodGroup: status
   EvictionRequest: status
@@ -654,7 +654,6 @@ missing-without-warning:
   PersistentVolumeClaimStatus: healthStatus
   PodStatus: extraNodeAllocatableResources volumeStatuses
   ResourcePoolStatusRequest: status
-  ShardInfo: selector
   StorageVersion: status
   SubjectAccessReviewStatus: conditionalDecision evaluationError
   VolumeMountStatus: volumeStatus

@@ -165,6 +165,11 @@ export const errors = {
     return failure(404, 'NotFound', 'the server could not find the requested resource', {});
   },
 
+  /** For a path that is not in a built-in API group. */
+  noSuchPage(): ApiError {
+    return failure(404, 'NotFound', '404 page not found');
+  },
+
   alreadyExists(rt: NamedResource, name: string, isBeingDeleted = false): ApiError {
     const message = `${isBeingDeleted ? 'object is being deleted: ' : ''}${qualifiedResource(rt)} "${name}" already exists`;
     return failure(409, 'AlreadyExists', message, detailsOf(name, rt.group, rt.resource));

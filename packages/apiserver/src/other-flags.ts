@@ -83,7 +83,7 @@ const GROUPS: readonly Group[] = [
   { why: 'the reuse of etcd leases cannot be changed', flags: { 'lease-reuse-duration-seconds': '60' } },
   {
     why: 'the watch cache is always on and holds all objects',
-    flags: { 'watch-cache-sizes': '', 'default-watch-cache-size': '100' },
+    flags: { 'watch-cache-sizes': '', 'watch-cache-max-events': '0', 'default-watch-cache-size': '100' },
   },
   {
     why: 'kubelets are reached at their internal addresses',
@@ -194,6 +194,15 @@ const GROUPS: readonly Group[] = [
       vmodule: '',
     },
   },
+  {
+    why: 'use --enable-admission-plugins and --disable-admission-plugins',
+    flags: { 'admission-control': '' },
+  },
+  {
+    why: 'responses do not report the load of the server',
+    flags: { 'enable-endpoint-load-metrics': 'false' },
+  },
+  { why: 'see "kubelab logs"', flags: { 'enable-logs-handler': 'false' } },
   { why: 'see "kubelab version"', flags: { version: 'false' } },
 ];
 

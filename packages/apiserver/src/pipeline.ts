@@ -43,7 +43,7 @@ import type { FlowController, Seat } from './flow-control/flow-controller.ts';
 import type { Refusal, Upgraded } from './kubelet/client.ts';
 import type { RequestMetrics } from './metrics.ts';
 import type { nonResourceHandler } from './non-resource/handler.ts';
-import type { Served } from './objects/served.ts';
+import { notServed, type Served } from './objects/served.ts';
 import { outcomeAs } from './objects/views.ts';
 import type { Call } from './registry/call.ts';
 import type { Handler } from './registry/dispatch.ts';
@@ -329,7 +329,7 @@ export class Pipeline {
     if (resource === undefined) {
       const hint = removedVersionHint(info);
       if (hint !== undefined) warnings.add(hint);
-      throw errors.noSuchPath();
+      throw notServed(info.group, this.#deps.served.all);
     }
 
     if (resource.deprecation !== undefined) {

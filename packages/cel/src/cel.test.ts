@@ -57,6 +57,7 @@ const TRUE = [
   'type(ip("10.0.0.1")) == net.IP && type(cidr("10.0.0.0/8")) == net.CIDR', "'%e'.format([3.14]) == '3.140000×10⁰⁰'",
   "optional.ofNonZeroValue(duration('0s')) == optional.none()", "!optional.ofNonZeroValue(timestamp('0001-01-01T00:00:00Z')).hasValue()",
   'lists.range(3).sortBy(e, -e) == [2, 1, 0]',
+  '[1, 2].includes(2) && ![1].includes(2) && "a".includes("a") && !"ab".includes("a")',
   // Macros
   '[1, 2, 3].exists(x, x == 2)', '[1, 2, 3].exists_one(x, x > 2)', '[1, 2].map(x, x * 2) == [2, 4]', '[1, 2, 3].map(x, x > 1, x * x) == [4, 9]',
   '[1, 2, 3].filter(x, x != 2) == [1, 3]', '[3, 1].all(i, v, v >= i)', '[5].transformMap(i, v, v + i) == {0: 5}', 'cel.bind(x, 2, x * x) == 4',
@@ -93,7 +94,7 @@ const TRUE = [
 
 const REFUSED: readonly [string, string][] = [
   ['self.nothing == 1', "ERROR: <input>:1:5: undefined field 'nothing'\n | self.nothing == 1\n | ....^"],
-  ['foo', "ERROR: <input>:1:1: undeclared reference to 'foo' (in container '')\n | foo\n | ^"],
+  ['foo', "ERROR: <input>:1:1: undeclared reference to 'foo'\n | foo\n | ^"],
   ['self.replicas + "a"', "ERROR: <input>:1:15: found no matching overload for '_+_' applied to '(int, string)'\n | self.replicas + \"a\"\n | ..............^"],
   ['self.name.startsWith(1)', "ERROR: <input>:1:21: found no matching overload for 'startsWith' applied to 'string.(int)'\n | self.name.startsWith(1)\n | ....................^"],
   ['[1, "a"]', "ERROR: <input>:1:5: expected type 'int' but found 'string'\n | [1, \"a\"]\n | ....^"],
@@ -155,6 +156,8 @@ suite('CEL', () => {
     assert.ok(env.compile('small.all(x, x.contains("a"))').costMax < 100);
     assert.equal(env.compile('large.all(x, x.contains("a"))').costMax, Infinity);
     assert.equal(env.compile('self.replicas > 1').costMax, 3);
+    assert.equal(env.compile('small.includes("a")').costMax, 11);
+    assert.ok(env.compile('small.all(x, url(x).getHost().matches("a"))').costMax < 100);
   });
 
   test("the estimated cost is no higher than upstream's, so that published CRDs are accepted", () => {

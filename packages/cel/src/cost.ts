@@ -186,6 +186,11 @@ function estimateCall(node: CallNode, locals: Locals): Estimate {
   if (node.name === '_?_:_' && a !== undefined && b !== undefined && c !== undefined) {
     return { cost: a.cost + Math.max(b.cost, c.cost), size: Math.max(sizes[1] ?? 0, sizes[2] ?? 0) };
   }
+  // Comparing the items of a list of strings reads each of them.
+  const item = a?.declared?.kind === 'list' ? a.declared.params[0] : undefined;
+  if (formulaOf(node.name, '') === perItem && (item?.kind === 'string' || item?.kind === 'bytes'))
+    return { cost: total(parts) + (sizes[0] ?? 0) * (1 + traversal(item.elementsMax ?? 0)) };
+
   const costs = (node.overloads ?? []).map(({ id }) =>
     callCost(node.name, id, ESTIMATED_BY_ARGUMENT.has(id) ? sizes.slice(1) : sizes),
   );

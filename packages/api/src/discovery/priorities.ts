@@ -23,9 +23,9 @@ const GROUP_PRIORITIES: Readonly<Record<string, number>> = {
   'coordination.k8s.io': 16_500,
   'node.k8s.io': 16_300,
   'discovery.k8s.io': 16_200,
+  'resource.k8s.io': 16_200,
   'flowcontrol.apiserver.k8s.io': 16_100,
   'internal.apiserver.k8s.io': 16_000,
-  'resource.k8s.io': 15_900,
   'storagemigration.k8s.io': 15_800,
   'lifecycle.k8s.io': 15_700,
   'metrics.k8s.io': 100,
@@ -42,6 +42,8 @@ const VERSION_PRIORITIES: Readonly<Record<string, number>> = {
   'autoscaling/v2': 30,
   'flowcontrol.apiserver.k8s.io/v1': 21,
   'metrics.k8s.io/v1beta1': 100,
+  'resource.k8s.io/v1': 21,
+  'resource.k8s.io/v1beta2': 15,
   'scheduling.k8s.io/v1alpha3': 3,
 };
 

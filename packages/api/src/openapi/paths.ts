@@ -18,6 +18,7 @@ const LIST_QUERY = {
   resourceVersion: 'string',
   resourceVersionMatch: 'string',
   sendInitialEvents: 'boolean',
+  shardSelector: 'string',
   timeoutSeconds: 'integer',
   watch: 'boolean',
 };
@@ -30,6 +31,7 @@ const { allowWatchBookmarks: _bookmarks, watch: _watch, ...SELECTION_QUERY } = L
 const DELETE_QUERY = {
   dryRun: 'string',
   gracePeriodSeconds: 'integer',
+  ignoreStoreReadErrorWithClusterBreakingPotential: 'boolean',
   orphanDependents: 'boolean',
   propagationPolicy: 'string',
 };

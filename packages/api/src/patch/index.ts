@@ -61,8 +61,10 @@ export function parsePatch(body: Uint8Array, contentType: string | undefined): P
       duplicates: kind === 'json' ? operationProblems(value, duplicates) : duplicates,
     };
   } catch (error) {
-    if (error instanceof DecodeError) throw errors.badRequest(`error decoding patch: ${error.message}`);
-    throw error;
+    if (!(error instanceof DecodeError)) throw error;
+    throw errors.badRequest(
+      kind === 'apply' ? `error decoding patch: ${error.message}` : 'invalid JSON patch',
+    );
   }
 }
 

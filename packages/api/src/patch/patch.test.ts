@@ -349,7 +349,7 @@ describe('applyPatch', () => {
     assert.deepEqual(applied('\n\t{\n\t\t"a": 1,\n\t}'), { a: 1 });
     assert.deepEqual(applied('{a: yes} # a comment'), { a: true });
     assert.throws(() => applied('{"a": '), /error decoding patch/);
-    assert.throws(() => patch('{"a": 1,}', 'application/merge-patch+json'), /error decoding patch/);
+    assert.throws(() => patch('{"a": 1,}', 'application/merge-patch+json'), /invalid JSON patch/);
   });
 
   test('applyPatch normalizes the patched object, and reports unknown and duplicate fields', () => {
@@ -380,6 +380,6 @@ describe('applyPatch', () => {
   });
 
   test('rejects a patch that is not valid JSON with 400', () => {
-    assert.throws(() => patch('{', 'application/merge-patch+json'), isRefused(400, /error decoding patch/));
+    assert.throws(() => patch('{', 'application/merge-patch+json'), isRefused(400, /invalid JSON patch/));
   });
 });

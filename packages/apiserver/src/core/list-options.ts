@@ -1,5 +1,14 @@
-import { errors, type FieldError, forbidden, notSupported, queryBoolean } from '@kubelab/api';
+import {
+  errors,
+  type FieldError,
+  fieldErrorsMessage,
+  forbidden,
+  invalid,
+  notSupported,
+  queryBoolean,
+} from '@kubelab/api';
 import { decodeContinue } from './continue-token.ts';
+import type { RequestInfo } from './request-info.ts';
 
 /** The validated query of a list or watch. */
 export interface ListOptions {
@@ -46,8 +55,11 @@ export function listOptions(query: URLSearchParams, verb: 'list' | 'watch'): Lis
  * Parses the resourceVersion of a get request: `0` means any version, and `N` means a version that is not
  * older than N.
  */
-export function versionOfGet(query: URLSearchParams): VersionRule {
-  return fromText(query.get('resourceVersion') ?? '');
+export function versionOfGet(query: URLSearchParams, { group, resource, name }: RequestInfo): VersionRule {
+  const text = query.get('resourceVersion') ?? '';
+  if (text !== '' && !REVISION.test(text))
+    throw errors.invalid({ group, kind: resource }, name, [notARevision(text)]);
+  return fromText(text);
 }
 
 function versionRule(query: URLSearchParams, verb: 'list' | 'watch', isPage: boolean): VersionRule {
@@ -73,6 +85,7 @@ function versionRule(query: URLSearchParams, verb: 'list' | 'watch', isPage: boo
   return rule.type === 'not-older' && isPage ? { type: 'exact', revision: rule.revision } : rule;
 }
 
+const REVISION = /^\d{1,16}$/;
 const MATCH = 'resourceVersionMatch';
 
 function listProblems(match: string, version: string, isStream: boolean, hasContinue: boolean): FieldError[] {
@@ -110,9 +123,17 @@ function fromText(text: string): VersionRule {
 
 /** Parses a resourceVersion. Throws 400 unless it consists of digits. */
 export function revisionOf(text: string): number {
-  if (/^\d{1,16}$/.test(text)) return Number(text);
-  const problem = `Invalid value: ${JSON.stringify(text.slice(0, 40))}: must be an unsigned integer`;
-  throw errors.badRequest(`invalid resource version: resourceVersion: ${problem}`);
+  if (REVISION.test(text)) return Number(text);
+  throw errors.badRequest(`invalid resource version: ${fieldErrorsMessage([notARevision(text)])}`);
+}
+
+function notARevision(text: string): FieldError {
+  const shown = text.slice(0, 40);
+  return invalid(
+    'resourceVersion',
+    shown,
+    `strconv.ParseUint: parsing ${JSON.stringify(shown)}: invalid syntax`,
+  );
 }
 
 function wholeNumber(query: URLSearchParams, name: string): number | undefined {

@@ -12,7 +12,7 @@ import { acceptedClauses } from '@kubelab/component-base/media-type';
 import type { Aggregator, RemoteVersion } from '../aggregation/aggregator.ts';
 import { remoteGroup, withRemoteGroups, withRemoteResources } from '../aggregation/merge.ts';
 import { acceptedTypes, negotiate } from '../core/media-type.ts';
-import type { Served } from '../objects/served.ts';
+import { notServed, type Served } from '../objects/served.ts';
 import type { ApiRequest, BodyResponse } from '../request/messages.ts';
 import { body, jsonBody, withHeaders } from '../respond/body.ts';
 import type { NonResourceRoute } from './handler.ts';
@@ -97,13 +97,14 @@ function belowApis(
   const own = apiGroup(rest, served);
   const isRemote = remote.some(({ group }) => group === rest);
   const group = isRemote ? remoteGroup(rest, own, remote) : own;
-  if (group === undefined) throw errors.noSuchPath();
+  if (group === undefined) throw errors.noSuchPage();
   return jsonBody(200, group);
 }
 
 function listOf(apiVersion: string, served: readonly ServedResource[]): BodyResponse {
   const list = apiResourceList(apiVersion, served);
-  if (list === undefined) throw errors.noSuchPath();
+  if (list === undefined)
+    throw notServed(apiVersion.includes('/') ? (apiVersion.split('/')[0] ?? '') : '', served);
   return jsonBody(200, list);
 }
 

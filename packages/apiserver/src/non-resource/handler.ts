@@ -2,7 +2,6 @@ import { errors } from '@kubelab/api';
 import type { RequestInfo } from '../core/request-info.ts';
 import type { User } from '../core/user.ts';
 import type { ApiRequest, BodyResponse } from '../request/messages.ts';
-import { textBody } from '../respond/body.ts';
 
 /** Handles a non-resource path, or a whole subtree. A handler can return undefined to decline a request. */
 export interface NonResourceRoute {
@@ -30,6 +29,6 @@ export function nonResourceHandler(routes: readonly NonResourceRoute[]) {
       const response = await route.handle(request, { ...info, path }, user);
       if (response !== undefined) return response;
     }
-    return textBody(404, '404 page not found\n');
+    throw errors.noSuchPage();
   };
 }

@@ -18,11 +18,20 @@ export const VERSION = {
   platform: `${process.platform}/${process.arch === 'x64' ? 'amd64' : process.arch}`,
 } as const;
 
+const COMPATIBILITY = {
+  emulationMajor: '1',
+  emulationMinor: String(KUBERNETES_MINOR),
+  minCompatibilityMajor: '1',
+  minCompatibilityMinor: String(KUBERNETES_MINOR - 1),
+};
+
 /** The OpenAPI v3 document that describes `/version`. */
 export function versionDocument(): object {
   const name = 'io.k8s.apimachinery.pkg.version.Info';
   const required = Object.keys(VERSION);
-  const properties = Object.fromEntries(required.map((key) => [key, { type: 'string', default: '' }]));
+  const properties = Object.fromEntries(
+    [...required, ...Object.keys(COMPATIBILITY)].map((key) => [key, { type: 'string', default: '' }]),
+  );
   const content = { 'application/json': { schema: { $ref: `#/components/schemas/${name}` } } };
   const responses = { 200: { description: 'OK', content }, 401: { description: 'Unauthorized' } };
   return {
@@ -36,6 +45,7 @@ export function versionDocument(): object {
 export function versionRoute(): NonResourceRoute {
   return {
     path: '/version',
-    handle: () => jsonBody(200, { ...VERSION, goVersion: process.version }, { pretty: true }),
+    handle: () =>
+      jsonBody(200, { ...VERSION, ...COMPATIBILITY, goVersion: process.version }, { pretty: true }),
   };
 }

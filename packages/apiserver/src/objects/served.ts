@@ -1,7 +1,7 @@
 /**
  * All resources that this server serves: the built-in ones, and custom resources that are added at run time.
  */
-import { groupVersion } from '@kubelab/api';
+import { type ApiError, errors, groupVersion } from '@kubelab/api';
 import { addDefinition, type Definition, removeDefinition, type ServedResource } from '@kubelab/api/server';
 
 export interface ServedKind {
@@ -78,6 +78,12 @@ export class Served {
     this.#all = undefined;
     this.#version += 1;
   }
+}
+
+/** Returns the error for an unknown version or resource of a group. */
+export function notServed(group: string, served: readonly ServedResource[]): ApiError {
+  const isBuiltIn = served.some((one) => one.group === group && one.rules.isCustom !== true);
+  return isBuiltIn ? errors.noSuchPath() : errors.noSuchPage();
 }
 
 function pathOf({ apiVersion, resource }: ServedResource): string {

@@ -17,7 +17,7 @@ const FUTURE_VERSION_WAIT_MS = 3000;
 export async function getObject(call: Call, objects: Objects): Promise<CacheEntry> {
   if (queryBoolean(call.query.get('export')))
     throw errors.badRequest('the export parameter, deprecated since v1.14, is no longer supported');
-  await reach(objects, versionOfGet(call.query));
+  await reach(objects, versionOfGet(call.query, call.info));
   const cache = objects.of(call.resource);
   const entry = cache.get(keyOfCall(call));
   if (entry !== undefined) return entry;

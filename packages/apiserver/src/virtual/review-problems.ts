@@ -19,18 +19,19 @@ export type ReviewKind = 'SubjectAccessReview' | 'SelfSubjectAccessReview' | 'Lo
 export function* reviewProblems(review: SubjectAccessReview, kind: ReviewKind): Iterable<FieldError> {
   const { spec } = review;
   const { resourceAttributes: resource, nonResourceAttributes: path } = spec;
-  if (resource !== undefined && path !== undefined) {
-    const why = 'cannot be specified in combination with resourceAttributes';
-    yield invalid('spec.nonResourceAttributes', path, why);
-  }
-  if (resource === undefined && path === undefined) {
-    const why = 'exactly one of nonResourceAttributes or resourceAttributes must be specified';
-    yield invalid('spec.resourceAttributes', null, why);
-  }
   if (kind !== 'SelfSubjectAccessReview' && !spec.user && !spec.groups?.length)
     yield invalid('spec.user', spec.user ?? '', 'at least one of user or group must be specified');
   yield* selectorProblems(resource?.fieldSelector, 'spec.resourceAttributes.fieldSelector', fieldProblems);
   yield* selectorProblems(resource?.labelSelector, 'spec.resourceAttributes.labelSelector', labelProblems);
+  const members = '`resourceAttributes`, `nonResourceAttributes`';
+  if (resource !== undefined && path !== undefined)
+    yield invalid(
+      'spec',
+      '{resourceAttributes, nonResourceAttributes}',
+      `must specify exactly one of: ${members}`,
+    );
+  if (resource === undefined && path === undefined)
+    yield invalid('spec', '', `must specify one of: ${members}`);
 
   const metadata: Partial<ObjectMeta> = review.metadata ?? {};
   const { namespace } = metadata;

@@ -27,8 +27,8 @@ export function reviewHandlers(deps: {
   const { authenticator, authorizer, admission } = deps;
 
   /**
-   * Decodes a review and runs admission for it, because webhooks may match reviews although they are not
-   * stored.
+   * Decodes a review and runs admission for it, because webhooks match reviews if the feature gate
+   * ExcludeAdmissionWebhookVirtualResources is off.
    */
   async function admitted(call: Call): Promise<object> {
     const review = await objectOfBody(call, call.resource);
@@ -40,6 +40,8 @@ export function reviewHandlers(deps: {
 
   async function accessReview(call: Call, kind: ReviewKind): Promise<Outcome> {
     const review = (await admitted(call)) as SubjectAccessReview;
+    // This field belongs to the alpha feature ConditionalAuthorization.
+    delete review.spec.authorizationOptions;
     if (call.info.namespace !== '')
       review.metadata = { ...review.metadata, namespace: review.metadata?.namespace || call.info.namespace };
     const problems = [...reviewProblems(review, kind)];

@@ -318,7 +318,7 @@ class Checker {
   }
 }
 
-const undeclared = (name: string): string => `undeclared reference to '${name}' (in container '')`;
+const undeclared = (name: string): string => `undeclared reference to '${name}'`;
 
 const TYPE_NAMES: ReadonlyMap<string, CelType> = new Map<string, CelType>([
   ...[INT, UINT, DOUBLE, BOOL, STRING, BYTES].map((type) => [type.name, type] as const),

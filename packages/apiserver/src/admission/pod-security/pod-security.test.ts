@@ -124,6 +124,9 @@ test('a pinned policy version applies the checks of that version', () => {
     'forbidden sysctls (net.ipv4.tcp_rmem)',
   );
   assert.equal(violations({ securityContext: { sysctls } }, 'baseline', 32), '');
+  const newer = { securityContext: { sysctls: [{ name: 'net.ipv4.tcp_notsent_lowat', value: '1' }] } };
+  assert.match(violations(newer, 'baseline', 36), /forbidden sysctls/);
+  assert.equal(violations(newer, 'baseline', 37), '');
   assert.equal(
     violations(
       { os: { name: 'windows' }, containers: [container({ runAsNonRoot: true })] },
