@@ -50,10 +50,14 @@ export function decodeProtobuf(definitionName: string, raw: Uint8Array): Record<
 
 /**
  * Decodes a complete body as the type named in its envelope. Returns undefined if that type has no protobuf
- * message. Throws DecodeError.
+ * message. `readAs` can choose another version with the same messages. Throws DecodeError.
  */
-export function objectOfProtobuf(body: Uint8Array): object | undefined {
-  const { apiVersion, kind, raw } = readEnvelope(body);
+export function objectOfProtobuf(
+  body: Uint8Array,
+  readAs = (apiVersion: string) => apiVersion,
+): object | undefined {
+  const { apiVersion: written, kind, raw } = readEnvelope(body);
+  const apiVersion = readAs(written);
   const name = definitionNameFor(apiVersion, kind);
   if (name === undefined || !hasProtobuf(name)) return undefined;
   return { kind, apiVersion, ...decodeProtobuf(name, raw) };

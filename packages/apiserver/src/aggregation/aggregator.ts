@@ -25,6 +25,7 @@ import {
   type Timer,
 } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
+import { SUCCESSORS } from '../cache/earlier-objects.ts';
 import type { CacheEntry } from '../cache/entry.ts';
 import type { ResourceCache } from '../cache/resource-cache.ts';
 import type { User } from '../core/user.ts';
@@ -254,7 +255,9 @@ export class Aggregator {
       // If the metrics API is turned off, its APIService would only block metrics-server's chart.
       const isOwnMetrics =
         name === METRICS && label !== undefined && (object as APIService).spec.service === undefined;
-      if ((label !== 'true' && !isOwnMetrics) || wanted.has(name)) continue;
+      const { group, version } = (object as APIService).spec;
+      const isRemoved = label === 'onstart' && SUCCESSORS.has(`${group}/${version}`);
+      if ((label !== 'true' && !isOwnMetrics && !isRemoved) || wanted.has(name)) continue;
       await objects.update(this.#resource, name, () => ({ type: 'delete' })).catch(ignoring('NotFound'));
     }
   }

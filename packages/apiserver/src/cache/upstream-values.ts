@@ -1,6 +1,6 @@
 /**
  * Reads the values that Kubernetes' own API server has stored: protobuf for most kinds, and otherwise JSON
- * that ends with a newline.
+ * that ends with a newline. It also applies `earlier-objects.ts` to the values of earlier releases.
  */
 import type { KubeObject } from '@kubelab/api';
 import {
@@ -14,6 +14,7 @@ import {
 import { errorMessage } from '@kubelab/component-base';
 import type { KeyValue } from '../store/store.ts';
 import { toStoredVersion } from '../versions/built-in.ts';
+import { fromEarlierRelease, mayBeFromEarlierRelease, protobufVersion } from './earlier-objects.ts';
 import { encodeForStore } from './entry.ts';
 
 const NEWLINE = 0x0a;
@@ -32,9 +33,14 @@ export function hasEnvelope(value: Uint8Array): boolean {
  */
 export function inOwnForm(kv: KeyValue): KeyValue {
   const { key, value } = kv;
-  if (!hasEnvelope(value) && value.at(-1) !== NEWLINE && !isOldDefinition(kv)) return kv;
+  const isFromUpstream = hasEnvelope(value) || value.at(-1) === NEWLINE || isOldDefinition(kv);
+  if (!isFromUpstream && !mayBeFromEarlierRelease(kv)) return kv;
+
   try {
-    return { ...kv, value: encodeForStore(canonical(fromOldDefinition(decoded(Buffer.from(value))))) };
+    const object = fromEarlierRelease(key, fromOldDefinition(decoded(key, Buffer.from(value))));
+    const own = encodeForStore(canonical(object));
+    // Even an update that changes nothing must replace what an earlier release has stored.
+    return { ...kv, value: own, ...(!isFromUpstream && !own.equals(value) && { isOutdated: true }) };
   } catch (error) {
     // A value without the `k8s` prefix that fails to decode is not an API object. Return it unchanged; the
     // cache skips it.
@@ -52,11 +58,11 @@ function isOldDefinition({ key, value }: KeyValue): boolean {
   return key.startsWith(DEFINITION_KEYS) && Buffer.from(value.subarray(0, 200)).includes(OLD_DEFINITIONS);
 }
 
-function decoded(value: Buffer): KubeObject {
+function decoded(key: string, value: Buffer): KubeObject {
   if (!hasEnvelope(value)) return parseExactJson(value.toString()) as KubeObject;
   if (value.toString('latin1', 0, ENCRYPTED.length) === ENCRYPTED)
     throw new DecodeError('it is encrypted, and no --encryption-provider-config is set');
-  const object = objectOfProtobuf(value);
+  const object = objectOfProtobuf(value, (apiVersion) => protobufVersion(key, apiVersion));
   if (object === undefined) throw new DecodeError('its kind and version are unknown');
   return object as KubeObject;
 }

@@ -26,7 +26,7 @@ export interface KeyValue {
    * that case, `value` is empty.
    */
   readonly unreadable?: string;
-  /** True if the value is not encrypted with the current key, and so should be written again. */
+  /** True if the value should be written again, because it has an old form or an old encryption key. */
   readonly isOutdated?: boolean;
 }
 

@@ -51,3 +51,21 @@ test('the built-in IngressClass is kept only while the add-on is on', async () =
     ).has(key);
   assert.deepEqual([await keeps(true), await keeps(false)], [true, false]);
 });
+
+test("an old save gets the APIServices of today's built-in versions, and keeps the user's", async () => {
+  const services = (names: Record<string, string>) =>
+    Object.entries(names).map(([name, automanaged]) => {
+      const metadata = { name, labels: { 'kube-aggregator.kubernetes.io/automanaged': automanaged } };
+      return [`/registry/apiregistration.k8s.io/apiservices/${name}`, stored(name, { metadata })] as const;
+    });
+  const saved = new Map([...TODAY, ...services({ 'v1beta1.storage.k8s.io': 'onstart', 'v1.a.io': 'true' })]);
+  const live = new Map([
+    ...TODAY,
+    ...services({ 'v1.storagemigration.k8s.io': 'onstart', 'v1.b.io': 'true' }),
+  ]);
+
+  assert.deepEqual(
+    await withInstalledObjects(LAB, saved, live),
+    new Map([...TODAY, ...services({ 'v1.storagemigration.k8s.io': 'onstart', 'v1.a.io': 'true' })]),
+  );
+});

@@ -10,6 +10,7 @@ import { objectOf, type Objects, valueOf } from '@kubelab/lab/saves';
 const RBAC = ['clusterroles', 'clusterrolebindings', 'roles', 'rolebindings'].map(
   (name) => `/registry/${name}/`,
 );
+const API_SERVICES = '/registry/apiregistration.k8s.io/apiservices/';
 const INGRESS_CLASS = '/registry/ingressclasses/kubelab';
 const CREATED_AT_START = [
   '/registry/configmaps/kube-public/cluster-info',
@@ -22,7 +23,11 @@ const TOKEN_TRACKING =
 
 /** Selects the objects in etcd that `withInstalledObjects` needs. */
 export function isInstalledKey(key: string): boolean {
-  return isRbac(key) || [...CREATED_AT_START, INGRESS_CLASS, TOKEN_TRACKING].includes(key);
+  return (
+    isRbac(key) ||
+    key.startsWith(API_SERVICES) ||
+    [...CREATED_AT_START, INGRESS_CLASS, TOKEN_TRACKING].includes(key)
+  );
 }
 
 /**
@@ -48,6 +53,13 @@ export async function withInstalledObjects(
     if (stored !== undefined) all.set(key, { value: stored.value });
   }
 
+  // The API servers register their built-in API versions, and would at once undo a change to that list.
+  const liveVersions = builtInVersions(live);
+  if (liveVersions.size > 0) {
+    for (const key of builtInVersions(saved).keys()) if (!live.has(key)) all.delete(key);
+    for (const [key, { value }] of liveVersions) if (!saved.has(key)) all.set(key, { value });
+  }
+
   const { reconciledPolicy } = await import('@kubelab/apiserver/saved-policy');
   const storedAt = (key: string) => saved.get(key) ?? live.get(key);
   const policy = reconciledPolicy((key) => objectOf(storedAt(key)), { clock: realClock, random: realRandom });
@@ -58,6 +70,20 @@ export async function withInstalledObjects(
     all.set(key, { value: isKept ? stored.value : valueOf(object) });
   }
   return all;
+}
+
+/** Returns the APIServices of the built-in versions, except that of the metrics API, which users replace. */
+function builtInVersions(objects: Objects): Objects {
+  return new Map(
+    objects
+      .entries()
+      .filter(
+        ([key, stored]) =>
+          key.startsWith(API_SERVICES) &&
+          !key.endsWith('.metrics.k8s.io') &&
+          objectOf(stored)?.metadata.labels?.['kube-aggregator.kubernetes.io/automanaged'] === 'onstart',
+      ),
+  );
 }
 
 function isRbac(key: string): boolean {
