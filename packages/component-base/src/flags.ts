@@ -60,6 +60,8 @@ export interface ParseInput {
   /** The prefix of the environment variable names, such as `KUBELAB_APISERVER`. */
   readonly envPrefix?: string;
   readonly file?: Readonly<Record<string, unknown>>;
+  /** Replaces or removes a flag's comma-separated values before they are checked. */
+  readonly translate?: (flag: string, values: readonly string[]) => readonly string[];
 }
 
 export function parseFlags<const S extends FlagSpecs>(specs: S, input: ParseInput): Flags<S> {
@@ -166,10 +168,13 @@ function resolveFlags<S extends FlagSpecs>(
   for (const [name, spec] of Object.entries(specs)) {
     const fromEnv = input.envPrefix === undefined ? undefined : input.env?.[envName(input.envPrefix, name)];
     const fromFile = input.file?.[name];
-    const texts = given.get(name);
-    if (texts !== undefined) values[name] = convert(name, spec, texts);
-    else if (fromEnv !== undefined) values[name] = convert(name, spec, [fromEnv]);
-    else if (fromFile !== undefined) values[name] = convert(name, spec, [fileText(fromFile)]);
+    const otherwise = fromEnv ?? (fromFile === undefined ? undefined : fileText(fromFile));
+    const texts = (given.get(name) ?? [otherwise ?? []].flat()).flatMap((text) => {
+      const parts = input.translate?.(name, text.split(',')) ?? [text];
+      return parts.length === 0 ? [] : parts.join(',');
+    });
+
+    if (texts.length > 0) values[name] = convert(name, spec, texts);
     else if (spec.default !== undefined) values[name] = spec.default;
     else if (spec.required === true) throw new UsageError(`required flag --${name} not set`);
   }

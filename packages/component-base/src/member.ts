@@ -2,6 +2,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { SharedStateError } from './assert.ts';
 import type { Clock } from './clock.ts';
+import { currentValues } from './earlier-settings.ts';
 import { errorMessage } from './errors.ts';
 import { envName, type Flags, type FlagSpecs, helpText, parseFlags, UsageError } from './flags.ts';
 import { reportInternalError } from './internal-errors.ts';
@@ -183,12 +184,13 @@ export async function prepareMember<S extends FlagSpecs>(
   const { clock = realClock, random = realRandom, env = process.env } = given;
   const asked = (await member.readArguments?.(argv, env)) ?? usualArguments(member, argv);
   if (typeof asked === 'string') return asked;
-  const { flags, ignored, blameFile } = readFlags(member, asked.argv, env);
+  const { flags, ignored, outdated, blameFile } = readFlags(member, asked.argv, env);
   const log =
     given.log ?? member.logger?.(flags) ?? createLogger(member.name, Number(flags.v) >= 4 ? 'debug' : 'info');
   for (const { level, msg, fields } of asked.notices) log[level](msg, fields);
   for (const [name, spec] of Object.entries(member.flags))
     for (const warning of spec.warnings?.([flags[name] ?? []].flat().map(String)) ?? []) log.warn(warning);
+  for (const warning of outdated) log.warn(warning);
   if (ignored.length > 0) log.warn('ignoring unsupported configuration file fields', { fields: ignored });
 
   const stopper = new AbortController();
@@ -282,9 +284,12 @@ function readFlags<S extends FlagSpecs>(
       'correct the file',
     );
   };
+  const outdated: string[] = [];
+  const translate = (flag: string, values: readonly string[]) =>
+    currentValues(flag, values, (warning) => outdated.push(warning));
   try {
-    const flags = parseFlags({ ...COMMON_FLAGS, ...own }, { argv, env, envPrefix, file });
-    return { flags, ignored, blameFile };
+    const flags = parseFlags({ ...COMMON_FLAGS, ...own }, { argv, env, envPrefix, file, translate });
+    return { flags, ignored, outdated, blameFile };
   } catch (error) {
     throw blameFile(error);
   }

@@ -27,6 +27,7 @@ for (const driver of ['docker', 'netns'] as const)
   test(`MIGRATE-1: the JSON manifests of a ${driver} lab are replaced, and an edited one is kept`, async (t) => {
     const told = t.mock.method(process.stderr, 'write', () => true);
     await using home = await mkdtempDisposable(join(tmpdir(), 'kubelab-migrate-'));
+    process.env.KUBECACHEDIR = home.path;
     const lab = await oldLab(home.path, driver);
     const { folder, plan } = lab;
     const etc = (file: string) => join(nodeConfigFolder(lab, 'node-1'), file);

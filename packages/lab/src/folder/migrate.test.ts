@@ -98,3 +98,21 @@ test('a lab from a newer version is left alone, with the advice to update kubela
     assert.equal(await text(), before);
   }
 });
+
+test("a lab of Kubernetes 1.36 gets today's gates and API versions, unless it runs upstream's programs", async (t) => {
+  const settings = {
+    featureGates: ['GangScheduling=true', 'GenericWorkload=true', 'NodeSwap=true', 'EnvFiles=false'],
+    runtimeConfig: ['scheduling.k8s.io/v1alpha2=true', 'resource.k8s.io/v1beta1=true'],
+  };
+  const read = async (more: object) => {
+    const { plan } =
+      (await (await stored(t, { plan: { ...testPlan(), ...settings, ...more } })).read()) ?? {};
+    return { featureGates: plan?.featureGates, runtimeConfig: plan?.runtimeConfig };
+  };
+
+  assert.deepEqual(await read({}), {
+    featureGates: ['GenericWorkload=true', 'EnvFiles=false'],
+    runtimeConfig: ['scheduling.k8s.io/v1beta1=true'],
+  });
+  assert.deepEqual(await read({ upstream: { apiserver: '/bin/kube-apiserver' } }), settings);
+});

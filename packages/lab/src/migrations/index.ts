@@ -5,6 +5,7 @@ import { madeFolders } from './made-folders.ts';
 import type { Migration } from './migration.ts';
 import { missingPorts } from './missing-ports.ts';
 import { purposeAndRuntime } from './purpose-and-runtime.ts';
+import { removedSettings } from './removed-settings.ts';
 
 /** `lab.json` records how many of these steps a lab has had, so only ever append to the list. */
 export const MIGRATIONS: readonly Migration[] = [
@@ -13,6 +14,7 @@ export const MIGRATIONS: readonly Migration[] = [
   purposeAndRuntime,
   madeFolders,
   jsonManifests,
+  removedSettings,
 ];
 
 /** Applies the pure steps after the first `applied` ones to a stored plan. */

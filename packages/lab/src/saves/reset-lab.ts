@@ -1,13 +1,11 @@
-import { homedir } from 'node:os';
-import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isNodeReady } from '@kubelab/api/conditions';
 import { errorMessage } from '@kubelab/component-base';
-import { removeTree } from '@kubelab/component-base/remove-tree';
 import { readApiText } from '../api.ts';
 import { listNames } from '../core/member-ranges.ts';
 import { describeLab } from '../core/description.ts';
-import { apiAddress, type MemberPlan } from '../core/plan.ts';
+import type { MemberPlan } from '../core/plan.ts';
+import { forgetDiscovery } from '../discovery-cache.ts';
 import type { OpenLab } from '../drivers/driver.ts';
 import { nodeOf, NODES, type Objects } from './core/objects.ts';
 import { dataObjects } from './core/volume-users.ts';
@@ -169,9 +167,7 @@ export async function resetLab(
     });
     await restoreMarks(lab, save);
     await apiAnswers(lab, options.waitMs);
-    await forgetDiscovery(apiAddress(lab.plan)).catch((error: unknown) =>
-      tell(`could not clear kubectl's discovery cache: ${errorMessage(error)}`),
-    );
+    await forgetDiscovery(lab.plan, tell);
     return outcome;
   });
 }
@@ -187,14 +183,4 @@ async function apiAnswers(lab: OpenLab, waitMs: number): Promise<void> {
     if (performance.now() > untilMs)
       throw new Error(`the objects were restored, but the API is not responding: ${failure}`);
   }
-}
-
-/**
- * Deletes kubectl's discovery cache for the lab. kubectl caches a server's API versions for six hours, and
- * would keep requesting a version that a reset has removed.
- */
-async function forgetDiscovery(server: string): Promise<void> {
-  const cache = process.env.KUBECACHEDIR || join(homedir(), '.kube/cache');
-  const folder = join(cache, 'discovery', server.replaceAll(/[^\w.]/g, '_'));
-  await removeTree(folder);
 }
