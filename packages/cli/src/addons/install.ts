@@ -21,6 +21,7 @@ import { runsControllers } from '../core/enabled-controllers.ts';
 import { writeClusterInfo } from '../join/cluster-info.ts';
 import { NAMESPACE } from './core/kubeadm-workloads.ts';
 import { addonObjects, proxyOptionsPatch } from './core/objects.ts';
+import { updateVersion } from './update-version.ts';
 
 /**
  * An annotation that is set on the kube-system namespace once the add-ons are installed. It keeps kubelab
@@ -65,7 +66,10 @@ export async function addonsReady(
     if (metadata.annotations?.[INSTALLED] === undefined) {
       isNew = true;
       await install(client, lab);
-    } else if (runsInPods(lab.plan, 'kube-proxy')) isNew ||= await updateProxy(client, lab.plan);
+    } else {
+      if (await updateVersion(client)) isNew = true;
+      if (runsInPods(lab.plan, 'kube-proxy') && (await updateProxy(client, lab.plan))) isNew = true;
+    }
     return undefined;
   });
   const hasAddonPods = lab.plan.addonPods !== undefined;

@@ -10,8 +10,11 @@ import {
   semanticEqual,
 } from '@kubelab/api';
 import type { DeepReadonly } from '@kubelab/client';
+import { KUBERNETES_VERSION } from '@kubelab/component-base';
 
 type Template = DeepReadonly<DaemonSet['spec']['template']>;
+
+const PROXY_IMAGE = `localhost/kube-proxy:${KUBERNETES_VERSION.replace(/\+.*/, '')}`;
 
 /** The container fields that configure or restrict the program that the container runs. */
 const PROGRAM_FIELDS = [
@@ -35,6 +38,8 @@ export function ignoredTemplateEdit(
     spec?.containers.find((each) => each.name === name),
   );
   if (old === undefined || current === undefined) return undefined;
+  // An update of kubelab sets the image to the version that kube-proxy now has.
+  if (old.image !== current.image && current.image === PROXY_IMAGE) return undefined;
   // The DNS server reads its mounts, and reports those that it cannot.
   const fields = PROGRAM_FIELDS.filter((field) => name !== 'coredns' || field !== 'volumeMounts');
   const changed = fields.filter((field) => !semanticEqual(old[field], current[field]));
@@ -61,6 +66,9 @@ export function ignoredConfigEdit(
 ): string | undefined {
   const reason = REASONS.get(name);
   if (reason === undefined || semanticEqual(before.data, data)) return undefined;
+  // An update of kubelab records the new version.
+  const hasVersion = (map: typeof data) => map?.['ClusterConfiguration']?.includes(KUBERNETES_VERSION);
+  if (hasVersion(data) && !hasVersion(before.data)) return undefined;
   // Only a kube-proxy that runs in its pods has a kubeconfig in the ConfigMap, and such a kube-proxy reads
   // it.
   if (before.data?.['kubeconfig.conf'] !== undefined) return undefined;
