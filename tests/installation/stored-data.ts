@@ -16,6 +16,7 @@ import { execute, must, ROOT, TestLab } from '../support/lab.ts';
 import { namesIn, readRecording } from '../support/recording.ts';
 import { claim, podSpec, usesClaim, workload } from '../why/objects.ts';
 import { commitMissing, extractCommit, type Format, RELEASES } from './check-out.ts';
+import { assertConverted, createRemovedVersions, REMOVED_SETTINGS, WITH_1_36 } from './kubernetes-1.36.ts';
 
 const MAIN = 'packages/cli/src/main.ts';
 const SLOW = { timeoutMs: 600_000 };
@@ -128,10 +129,15 @@ export async function testStoredData(
         '--etcd=1',
         '--apiservers=1',
         '--timings=kubernetes',
+        ...(commit === WITH_1_36 ? REMOVED_SETTINGS : []),
       );
+      if (commit === WITH_1_36) await createRemovedVersions(lab);
       const hasVolume = formats.includes('backup');
       const spec = hasVolume
-        ? podSpec({ volumeMounts: [{ name: 'd', mountPath: '/d' }] }, usesClaim)
+        ? podSpec(
+            { volumeMounts: [{ name: 'd', mountPath: '/d' }], livenessProbe: { httpGet: { port: 80 } } },
+            usesClaim,
+          )
         : podSpec();
       for (const object of [
         ...(hasVolume ? [claim({ storageClassName: 'standard' })] : []),
@@ -195,6 +201,11 @@ export async function testStoredData(
       assert.equal(await wordIn(of), commit);
       if (rows !== '') assert.equal(await readFile(join(of.folder, rows), 'utf8'), commit);
       await scale(of, 2);
+      if (commit === WITH_1_36) await assertConverted(of);
+
+      // New defaults must not change the pod template, which would start a rollout.
+      const sets = await of.kubectlOk(['get', 'replicasets', '-o=name']);
+      assert.equal(sets.trim().split('\n').length, 1, sets);
     }
 
     before(async () => {
