@@ -31,11 +31,11 @@ test('a new cluster has its namespaces, priority classes, roles and the kubernet
   assert.deepEqual(endpoints.json.subsets[0].addresses, [{ ip: '10.0.0.1' }]);
 });
 
-test('starting a second server on the same etcd writes nothing except its own Lease', async () => {
+test('starting a second server on the same etcd writes nothing except its own leases', async () => {
   const before = api.store.revision;
   const second = await Harness.start({ store: api.store });
-  // Only the server's own lease is written.
-  assert.ok(api.store.revision - before <= 1, `${api.store.revision - before} writes`);
+  // One lease lists the server in the Service's endpoints, and the other is its identity.
+  assert.ok(api.store.revision - before <= 2, `${api.store.revision - before} writes`);
   await second.stop();
 });
 

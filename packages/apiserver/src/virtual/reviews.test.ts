@@ -35,10 +35,7 @@ test('access reviews support selectors, and errors name the invalid field', asyn
 
   const nothing = await review('subjectaccessreviews', {});
   assert.equal(nothing.code, 422);
-  assert.match(
-    nothing.json.message,
-    /exactly one of nonResourceAttributes or resourceAttributes must be specified/,
-  );
+  assert.match(nothing.json.message, /must specify one of: `resourceAttributes`, `nonResourceAttributes`/);
   assert.match(
     nothing.json.message,
     /spec.user: Invalid value: "": at least one of user or group must be specified/,

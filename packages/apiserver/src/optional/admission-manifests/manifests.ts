@@ -18,20 +18,23 @@ import { followFile } from '../../flag-files.ts';
 import { served } from '../../objects/lookup.ts';
 import { ReloadMetrics } from '../../reload-metrics.ts';
 
-const NAME = 'apiserver_manifest_admission_config_controller';
 const LABELS = ['apiserver_id_hash', 'plugin', 'status'] as const;
 const RELOADS = {
-  reloads: counter(`${NAME}_automatic_reloads_total`, 'Loads of admission manifests.', LABELS),
+  reloads: counter(
+    'apiserver_manifest_admission_config_controller_automatic_reloads_total',
+    'Loads of admission manifests.',
+    LABELS,
+  ),
   last: gauge(
-    `${NAME}_automatic_reload_last_timestamp_seconds`,
+    'apiserver_manifest_admission_config_controller_automatic_reload_last_timestamp_seconds',
     'When admission manifests were last loaded.',
     LABELS,
   ),
-  info: gauge(`${NAME}_last_config_info`, 'The hash of the admission manifests in use.', [
-    'apiserver_id_hash',
-    'hash',
-    'plugin',
-  ]),
+  info: gauge(
+    'apiserver_manifest_admission_config_controller_last_config_info',
+    'The hash of the admission manifests in use.',
+    ['apiserver_id_hash', 'hash', 'plugin'],
+  ),
 };
 
 interface ManifestFile {
