@@ -31,7 +31,7 @@ api/helpers:
   DeviceClassSpec: extendedResourceName
   DeviceTaint: effect key value
   DeviceTaintRuleSpec: deviceSelector taint
-  DeviceTaintSelector: all device driver pool
+  DeviceTaintSelector: device driver pool
   DeviceToleration: effect key operator value
   EndpointConditions: ready serving terminating
   FlowSchemaCondition: lastTransitionTime
@@ -42,6 +42,7 @@ api/helpers:
   PersistentVolumeClaimSpec: accessModes resources selector storageClassName volumeAttributesClassName volumeMode
   PersistentVolumeSpec: accessModes capacity storageClassName volumeAttributesClassName
   PodSpec: nodeSelector overhead
+  ResourcePool: generation
   ServicePort: targetPort
   StorageClass: allowedTopologies
   Taint: effect key value
@@ -52,6 +53,7 @@ api/helpers:
 
 api/kinds:
   ConfigMap: immutable
+  DeviceTaintSelector: all
   JobSpec: manualSelector
   ObjectFieldSelector: apiVersion
   PersistentVolumeClaimStatus: allocatedResources
@@ -332,6 +334,7 @@ controller-manager/optional/csi:
 
 controller-manager/optional/devices:
   DeviceTaint: timeAdded
+  DeviceTaintRuleStatus: conditions
   DeviceToleration: tolerationSeconds
   PodResourceClaim: name resourceClaimName resourceClaimTemplateName
   PodResourceClaimStatus: name resourceClaimName
@@ -640,7 +643,7 @@ scheduler/optional/devices:
   ResourceClaimConsumerReference: name resource uid
   ResourceClaimSpec: devices
   ResourceClaimStatus: allocation reservedFor
-  ResourcePool: generation name resourceSliceCount
+  ResourcePool: name resourceSliceCount
   ResourceSliceSpec: allNodes devices driver nodeName nodeSelector perDeviceNodeSelection pool sharedCounters skipNodeOperations
 
 missing-without-warning:
@@ -680,7 +683,7 @@ stored-for-others:
   PersistentVolumeClaimSpec: dataSource dataSourceRef
   PodCertificateRequestStatus: notBefore
   PodGroupSchedulingPolicy: basic
-  PodGroupSpec: workloadRef
+  PodGroupSpec: disruptionMode workloadRef
   PodTemplate: template
   PriorityClass: description
   ResourceClaimConsumerReference: apiGroup

@@ -21,7 +21,6 @@ export interface CelType {
 }
 
 export type TypeKind =
-  | 'any'
   | 'bool'
   | 'bytes'
   | 'double'
@@ -81,7 +80,7 @@ export function structOf(name: string, field: (name: string) => CelType | undefi
   return { kind: 'struct', name, params: [], field };
 }
 
-export const isDynamic = (type: CelType): boolean => type.kind === 'dyn' || type.kind === 'any';
+export const isDynamic = (type: CelType): boolean => type.kind === 'dyn';
 export const isOptional = (type: CelType): boolean => type.kind === 'opaque' && type.name === 'optional_type';
 
 /** Returns `int` for `optional(int)`, and any other type unchanged. */

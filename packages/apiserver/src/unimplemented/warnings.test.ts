@@ -3,7 +3,7 @@ import { after, test } from 'node:test';
 import { Harness } from '../testing/harness.ts';
 
 const api = await Harness.start({
-  flags: { 'runtime-config': ['api/all=true'] },
+  flags: { 'runtime-config': ['api/all=true'], 'feature-gates': ['DRASharedConsumableCapacity=true'] },
 });
 after(() => api.stop());
 await api.namespace('ns');
@@ -83,7 +83,8 @@ test('unimplemented fields of an ephemeral container cause warnings', async () =
 });
 
 test('unimplemented fields in maps and in other API versions of a kind cause warnings', async () => {
-  const devices = [{ name: 'gpu', attributes: { links: { ints: [1, 2] } } }];
+  const counters = { memory: { valueFrom: { capacityName: 'memory' } } };
+  const devices = [{ name: 'gpu', consumesCounters: [{ counterSet: 'card', counters }] }];
   const spec = {
     driver: 'a.example.com',
     nodeName: 'n',
@@ -92,6 +93,6 @@ test('unimplemented fields in maps and in other API versions of a kind cause war
   };
   for (const version of ['v1', 'v1beta2'])
     deepEqual(await dryRun(`/apis/resource.k8s.io/${version}/resourceslices`, { spec }), [
-      'spec.devices[0].attributes[links].ints',
+      'spec.devices[0].consumesCounters[0].counters[memory].valueFrom',
     ]);
 });

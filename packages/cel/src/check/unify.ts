@@ -83,7 +83,7 @@ export class Bindings {
 }
 
 function isNullable({ kind, nullable }: CelType): boolean {
-  return nullable === true || ['null', 'opaque', 'struct', 'any', 'duration', 'timestamp'].includes(kind);
+  return nullable === true || ['null', 'opaque', 'struct', 'duration', 'timestamp'].includes(kind);
 }
 
 export function moreGeneral(a: CelType, b: CelType): CelType {

@@ -85,7 +85,6 @@ function splitTypes(text: string): string[] {
 export function accepts(type: CelType, value: CelValue): boolean {
   switch (type.kind) {
     case 'dyn':
-    case 'any':
     case 'param':
       return true;
     case 'list':

@@ -21,7 +21,7 @@ const claim = {
   spec: { ...common, resources: { requests: { storage: '10Gi' } } },
 };
 const reported: Partial<ClusterObjects> = {
-  volumeClaim: () => claim as PersistentVolumeClaim,
+  volumeClaim: () => claim as unknown as PersistentVolumeClaim,
   storageClass: () => ({ provisioner: 'csi', volumeBindingMode: 'WaitForFirstConsumer' }) as StorageClass,
   csiDriver: () => ({ spec: { storageCapacity: true } }) as CSIDriver,
   storageCapacities: () =>
@@ -67,7 +67,7 @@ test('a claim that gets an existing volume is scored by the size of that volume'
     },
     status: { phase: 'Available' },
   }));
-  assert.deepEqual(scores({ ...reported, volumes: () => volumes as PersistentVolume[] }), [75, 0]);
+  assert.deepEqual(scores({ ...reported, volumes: () => volumes as unknown as PersistentVolume[] }), [75, 0]);
 });
 
 test('without the gate StorageCapacityScoring, storage is not scored and a shape is rejected', () => {

@@ -36,7 +36,8 @@ export function decide(seed: number, code = current) {
   const cluster = { nodes: cache.nodes(), objects };
   const nominations = new Map([[nodeName(), [code.podInfoOf(randomPod('nominated'))]]]);
   const info = code.podInfoOf(randomPod('incoming', { priority: 2 }));
-  const profile = code.buildProfile();
+  // Earlier releases do not score storage.
+  const profile = code.buildProfile({ plugins: { score: { disabled: [{ name: 'VolumeBinding' }] } } });
   const table = code.explainDecision({ info, timeMs: 0 }, profile, cluster);
   const scores = code.scoreByRule(info, profile, cluster, cluster.nodes);
   const found = code.findFeasible(info, profile, { cluster, nominations });

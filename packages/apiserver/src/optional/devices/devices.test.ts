@@ -46,7 +46,7 @@ suite('devices', () => {
       reason: 'FieldValueInvalid',
       message:
         'Invalid value: "device.attributes[true].on": compilation failed: ERROR: <input>:1:18: found no matching overload for ' +
-        "'_[_]' applied to '(map(string, map(string, any)), bool)'\n | device.attributes[true].on\n | .................^",
+        "'_[_]' applied to '(map(string, map(string, dyn)), bool)'\n | device.attributes[true].on\n | .................^",
       field: 'spec.devices.requests[0].exactly.selectors[0].cel.expression',
     });
     const names = ['a', 'b', 'c', 'd', 'e'];

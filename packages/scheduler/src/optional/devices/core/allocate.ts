@@ -146,10 +146,12 @@ class Search {
     let total = 0;
     for (const [index, { name }] of requests.entries()) {
       const least = Math.min(...must(options[index]).map(({ count }) => count));
-      if (total + least > DEVICES_PER_CLAIM_MAX)
+      if (total + least > DEVICES_PER_CLAIM_MAX) {
+        const why = `adding ${least} devices exceeds the claim limit of ${DEVICES_PER_CLAIM_MAX}`;
         throw new AllocationError(
-          `claim ${objectKey(claim)}, request ${name}: adding ${least} devices exceeds the claim limit of ${DEVICES_PER_CLAIM_MAX}, with ${total} already accounted for`,
+          `claim ${objectKey(claim)}, request ${name}: ${why}, with ${total} already accounted for`,
         );
+      }
       total += least;
     }
     return {
