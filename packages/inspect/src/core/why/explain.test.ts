@@ -330,7 +330,7 @@ suite('explaining why a pod is not running', () => {
   test('suggests adding a toleration or removing the taint for a pod evicted by a device taint', async (t) => {
     const causeOfEviction = async (taints: DeviceTaint[], tolerations: DeviceToleration[]) => {
       const { client, events, quiet, stop } = await startHarness((deps) => [
-        deviceTaintEvictionController(deps, { withRules: false }),
+        deviceTaintEvictionController(deps),
       ]);
       t.after(stop);
       const place = { driver: 'gpu.example.com', pool: 'n' };
