@@ -179,7 +179,7 @@ function* validateTraffic(spec: ServiceSpec): Errors {
     yield* portNumber('spec.healthCheckNodePort', spec.healthCheckNodePort);
   if (needsClusterIP(spec) || spec.internalTrafficPolicy !== undefined)
     yield* oneOf('spec.internalTrafficPolicy', spec.internalTrafficPolicy, TRAFFIC);
-  const distributions = ['PreferClose', 'PreferSameNode', 'PreferSameZone'];
+  const distributions = ['PreferClose', 'PreferSameZone', 'PreferSameNode'];
   yield* optionalOneOf('spec.trafficDistribution', spec.trafficDistribution, distributions);
 }
 
