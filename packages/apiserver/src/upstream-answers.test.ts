@@ -129,7 +129,7 @@ test("a volumeClaimTemplate's name must be a valid volume name, and an HPA's sca
   );
 });
 
-test('a CRD is rejected for an empty list or map type, and gets a warning for unrecognized formats', async () => {
+test('a CRD is rejected for an empty list or map type, and gets a warning for unrecognized formats and sets of objects', async () => {
   const defined = (properties: object) => {
     const schema = { openAPIV3Schema: { type: 'object', properties } };
     const spec = {
@@ -145,8 +145,16 @@ test('a CRD is rejected for an empty list or map type, and gets a warning for un
     list,
     b: { type: 'string', format: 'date-time' },
     c: { type: 'integer', format: 'int32' },
+    d: {
+      type: 'array',
+      'x-kubernetes-list-type': 'set',
+      items: { type: 'object', 'x-kubernetes-map-type': 'atomic' },
+    },
   });
-  assert.deepEqual(made.warnings, ['unrecognized format "nope"']);
+  assert.deepEqual(made.warnings, [
+    'unrecognized format "nope"',
+    'x-kubernetes-list-type: set for items of type "object" is not supported by server-side apply or CEL validation rules',
+  ]);
   assert.deepEqual(made.json.status, { acceptedNames: { plural: '', kind: '' }, storedVersions: ['v1'] });
 });
 

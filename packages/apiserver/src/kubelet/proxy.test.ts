@@ -324,3 +324,21 @@ test("port-forward to a control plane component's pod reports an error if the pr
   await once(client, 'close');
   assert.match(text, /pod member represents a process without an address of its own/);
 });
+
+test("the proxy to a Service picks a pod from the Service's EndpointSlices", async () => {
+  await api.make('/api/v1/namespaces/ns/services', {
+    metadata: { name: 's' },
+    spec: { ports: [{ port: 80 }] },
+  });
+  const ask = async () => (await api.ask('GET /api/v1/namespaces/ns/services/s:80/proxy/')).text;
+  assert.match(await ask(), /no endpoints available/);
+  await api.make('/apis/discovery.k8s.io/v1/namespaces/ns/endpointslices', {
+    metadata: { name: 's', labels: { 'kubernetes.io/service-name': 's' } },
+    addressType: 'IPv4',
+    ports: [{ port: 80 }],
+    endpoints: [{ addresses: ['10.244.0.9'], targetRef: { kind: 'Pod', name: 'pending' } }],
+  });
+  // A list waits for the cache, from which the proxy reads.
+  await api.ask('GET /apis/discovery.k8s.io/v1/endpointslices');
+  assert.match(await ask(), /pod pending does not have a host assigned/);
+});
