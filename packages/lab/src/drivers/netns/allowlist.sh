@@ -123,9 +123,9 @@ must cd ..
 layers=
 for path in $program_folders $package_databases ${XTABLES_LIBDIR:-}; do allow "$path"; done
 
-# A checkout also has the user's other files.
+# A checkout also has the user's other files. main-file.ts recognizes a checkout by scripts/package.
 own_code=$(readlink -f "$scripts/../../../../..")
-for part in packages node_modules proto dist package.json; do allow "$own_code/$part"; done
+for part in packages node_modules proto dist scripts/package package.json; do allow "$own_code/$part"; done
 [ ! -d "$KUBELAB_BUNDLES" ] || { copy_links "$KUBELAB_BUNDLES"; add_folder "$real"; }
 
 # The node's command is Node.js.
