@@ -21,9 +21,10 @@ export class Gzip {
   async encode(piece: Uint8Array): Promise<Buffer> {
     this.#checksum = crc32(piece, this.#checksum);
     this.#length += piece.length;
+    // Every piece ends with an empty block, because Go's decoder holds back its output until it reads one.
     const blocks =
       piece.length < COMPRESSED_BYTES_MIN
-        ? [storedBlock(piece.length), piece]
+        ? [storedBlock(piece.length), piece, storedBlock(0)]
         : [await deflate(piece, OPTIONS)];
     return Buffer.concat([...this.#header.splice(0), ...blocks]);
   }
