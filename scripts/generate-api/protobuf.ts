@@ -29,7 +29,9 @@ const EXTRA_MESSAGES = ['PartialObjectMetadata', 'PartialObjectMetadataList'].ma
 );
 
 /** Upstream encodes these messages by hand, and its .proto files leave their fields out. */
-const HANDWRITTEN: ProtobufFields = { 'k8s.io.apimachinery.pkg.apis.meta.v1.FieldsV1': { Raw: [1, 'bytes'] } };
+const HANDWRITTEN: ProtobufFields = {
+  'k8s.io.apimachinery.pkg.apis.meta.v1.FieldsV1': { Raw: [1, 'bytes'] },
+};
 
 export function protobufTable(
   input: ProtobufFields,

@@ -18,7 +18,9 @@ const TS_TYPES: Readonly<Record<string, string>> = {
 
 /** Fields that the server sets on every stored object, so that their types need not be optional. */
 const ALWAYS_SET: Readonly<Record<string, readonly string[]>> = {
+  Condition: ['message'],
   ContainerResourceMetricStatus: ['container', 'current', 'name'],
+  ControllerRevision: ['revision'],
   ExternalMetricStatus: ['current', 'metric'],
   MetricStatus: ['type'],
   ObjectMeta: ['name', 'uid', 'resourceVersion', 'creationTimestamp'],

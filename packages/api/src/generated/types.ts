@@ -738,7 +738,7 @@ export interface CompositePodGroupTemplate {
 
 export interface Condition {
   lastTransitionTime: Time;
-  message?: string | undefined;
+  message: string;
   observedGeneration?: number | undefined;
   reason: string;
   status: string;
@@ -929,7 +929,7 @@ export interface ControllerRevision {
   data: Record<string, unknown>;
   kind?: string | undefined;
   metadata: ObjectMeta;
-  revision?: number | undefined;
+  revision: number;
 }
 
 export interface CoordinationV1alpha2LeaseCandidate {

@@ -9,12 +9,12 @@ import { FeatureGates, featureGatesFlag } from './feature-gates.ts';
 import { KNOWN_FEATURES } from './known-features.ts';
 
 test('individual gates override AllAlpha and AllBeta, and locked gates do not change', () => {
-  const gates = new FeatureGates(['AllAlpha=true', 'AllBeta=false', 'WatchList=T', 'HPAScaleToZero=0']);
-  equal(gates.enabled('ContainerStopSignals'), true);
+  const gates = new FeatureGates(['AllAlpha=true', 'AllBeta=false', 'MemoryQoS=T', 'HPAScaleToZero=0']);
+  equal(gates.enabled('CPUManagerPolicyAlphaOptions'), true);
   equal(gates.enabled('HPAScaleToZero'), false);
   equal(gates.enabled('EnvFiles'), false);
-  equal(gates.enabled('WatchList'), true);
-  equal(gates.enabled('InPlacePodVerticalScaling'), true);
+  equal(gates.enabled('MemoryQoS'), true);
+  equal(gates.enabled('PodLevelResources'), true);
 });
 
 test('the metrics show whether each gate is on', async () => {
@@ -27,7 +27,7 @@ const refused: readonly (readonly [string, RegExp])[] = [
   ['Nothing=true', /for "--feature-gates" flag: unrecognized feature gate: Nothing$/],
   ['WatchList', /missing bool value for WatchList$/],
   ['WatchList=perhaps', /invalid value of WatchList=perhaps/],
-  ['NodeSwap=false', /cannot set feature gate NodeSwap to false, feature is locked to true$/],
+  ['WatchList=false', /cannot set feature gate WatchList to false, feature is locked to true$/],
 ];
 for (const [setting, message] of refused) {
   test(`"${setting}" is rejected during parsing`, () => {
@@ -47,11 +47,14 @@ test('feature-gates.md lists every gate that changes behaviour, with its default
 });
 
 const warned: readonly (readonly [string, RegExp])[] = [
-  ['AllBeta=false,AllBeta=true', /^feature gate AllBeta=true has no effect on \d gates/],
-  ['WatchList=false,HPAScaleToZero=true,MemoryQoS=false,PodDeletionCost=true,AllAlpha=false', /^$/],
-  ['MemoryQoS=true', /^feature gate MemoryQoS=true has no effect in kubelab's components$/],
+  ['AllBeta=false,AllBeta=true', /^feature gate AllBeta=true has no effect on \d\d? gates/],
+  ['EnvFiles=false,HPAScaleToZero=true,CgroupOptions=false,PodDeletionCost=true,AllAlpha=false', /^$/],
+  ['CgroupOptions=true', /^feature gate CgroupOptions=true has no effect in kubelab's components$/],
   ['kube:PodDeletionCost=0', /^feature gate PodDeletionCost=false has no effect/],
-  ['NodeSwap=true', /^feature gate NodeSwap=true is not fully implemented in kubelab\. Containers/],
+  [
+    'SELinuxChangePolicy=true',
+    /^feature gate SELinuxChangePolicy=true is not fully implemented in kubelab\. Volumes/,
+  ],
   ['AllAlpha=true', /^feature gate AllAlpha=true has no effect on \d\d gates/],
 ];
 for (const [settings, warning] of warned) {

@@ -57,7 +57,11 @@ test('a deleted claim is kept while a pod uses it, and a deleted volume while it
 test('a deleted VolumeAttributesClass is kept while a claim uses it', async (t) => {
   const { client, pass, stop } = await startHarness((deps) => [attributesClassProtectionController(deps)], {
     prepare(fake) {
-      fake.seed(VolumeAttributesClass, { metadata: { name: 'fast' }, driverName: 'disks.example.org' });
+      fake.seed(VolumeAttributesClass, {
+        metadata: { name: 'fast' },
+        driverName: 'disks.example.org',
+        parameters: { tier: 'fast' },
+      });
       const metadata = { name: 'data', namespace: 'default' };
       fake.seed(PersistentVolumeClaim, { metadata, spec: { volumeAttributesClassName: 'fast' } });
     },
