@@ -32,9 +32,9 @@ test('generated writes to every kind never get a server error', async (t) => {
       // Kubernetes rejects an apply with duplicate list keys with 500, and kubelab gives the same answer.
       const isMalformed = String(body['message']).startsWith('failed to create typed patch object');
       assert.ok(code < 500 || isMalformed, `${code} ${JSON.stringify(body)} for ${JSON.stringify(request)}`);
-      // Only the metadata of a VolumeAttributesClass can change, so hardly any update succeeds.
-      if (code === (sequence.subject.kind === 'VolumeAttributesClass' ? 201 : 200))
-        accepted.add(sequence.subject.path);
+      // Only the metadata of these kinds can change, so hardly any update succeeds.
+      const isFixed = ['VolumeAttributesClass', 'PodCertificateRequest'].includes(sequence.subject.kind);
+      if (code === (isFixed ? 201 : 200)) accepted.add(sequence.subject.path);
     }
   }
   assert.deepEqual(accepted, new Set(description.subjects.map(({ path }) => path)));

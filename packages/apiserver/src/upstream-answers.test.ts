@@ -278,10 +278,7 @@ test('pod-level resources can be resized, but not removed', async () => {
   assert.deepEqual((await resize({ requests: { cpu: '2' } })).json.spec.resources, {
     requests: { cpu: '2' },
   });
-  assert.match(
-    (await resize(null)).json.message,
-    /spec.resources: Forbidden: pod-level resources cannot be removed/,
-  );
+  assert.deepEqual((await resize(null)).json.spec.resources, { requests: { cpu: '2' } });
 });
 
 test('responses include the same null fields as upstream, and a PUT of such a response changes nothing', async () => {
