@@ -165,12 +165,11 @@ const OWN_FLAGS = {
   },
   'service-account-key-file': {
     type: 'list',
-    required: true,
+    default: [],
     description: 'the public keys that verify service account tokens',
   },
   'service-account-signing-key-file': {
     type: 'string',
-    required: true,
     description: 'the private key that signs service account tokens',
   },
   'api-audiences': {

@@ -58,10 +58,6 @@ const GROUPS: readonly Group[] = [
     flags: { 'service-account-lookup': 'true' },
   },
   {
-    why: 'this server signs service account tokens itself',
-    flags: { 'service-account-signing-endpoint': '' },
-  },
-  {
     why: 'all objects are stored as JSON in one etcd cluster',
     flags: {
       'storage-backend': 'etcd3',

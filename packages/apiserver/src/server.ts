@@ -19,7 +19,7 @@ import { policyTypeChecking } from './admission/policies/type-check.ts';
 import { Aggregator } from './aggregation/aggregator.ts';
 import { Backends } from './aggregation/backends.ts';
 import { createAudit } from './audit/create-audit.ts';
-import { createAuthenticator } from './authn/create-authenticator.ts';
+import { createAuthenticator, loadTokenKeys } from './authn/create-authenticator.ts';
 import { Impersonation } from './authn/impersonation.ts';
 import { createAuthorizer } from './authz/create-authorizer.ts';
 import { escalationGuard } from './authz/escalation.ts';
@@ -32,6 +32,7 @@ import { wantedPolicy } from './bootstrap/policy.ts';
 import { retryWhileEtcdIsSlow } from './bootstrap/retry.ts';
 import { type Configuration, readConfiguration } from './configuration.ts';
 import { Admission } from './contracts/admission.ts';
+import type { TokenKeys } from './contracts/token-keys.ts';
 import { createStorage, wrapStore } from './create-storage.ts';
 import { CustomResources } from './custom-resources/controller.ts';
 import type { ApiServerFlags } from './flags.ts';
@@ -81,7 +82,7 @@ const CONVERSION_SECONDS_MAX = 30;
  * Creates all parts of a server except its listeners. Each part depends only on earlier ones, and takes what
  * it needs from `base`.
  */
-export function createParts(config: Configuration, deps: ApiServerDeps) {
+export function createParts(config: Configuration, deps: ApiServerDeps, tokenKeys: TokenKeys) {
   const { flags } = config;
   const { clock, random, metrics = new Metrics() } = deps;
   const context = { ...deps, metrics, flags, features: new FeatureGates(flags['feature-gates']) };
@@ -92,7 +93,7 @@ export function createParts(config: Configuration, deps: ApiServerDeps) {
   const { objects, lookup, gated, features } = base;
 
   // 2. Stages for every request: authentication, flow control and authorization.
-  const { authenticator, tokens, authorities, joinParts } = createAuthenticator(base);
+  const { authenticator, tokens, authorities, joinParts } = createAuthenticator(base, tokenKeys);
   const limiter = createFlowController(base);
   const { authorizer, rbac, useAuthorizers } = createAuthorizer(config.authorizers, base);
   const impersonation = new Impersonation(authorizer, {
@@ -233,9 +234,10 @@ export type Parts = ReturnType<typeof createParts>;
 export async function loadParts(flags: ApiServerFlags, deps: ApiServerDeps): Promise<Parts> {
   const features = new FeatureGates(flags['feature-gates']);
   const { metrics = new Metrics() } = deps;
-  const store = await wrapStore(deps.store, { ...deps, metrics, flags, features });
+  const context = { ...deps, metrics, flags, features };
+  const store = await wrapStore(deps.store, context);
   const config = readConfiguration(flags);
-  const parts = createParts(config, { ...deps, metrics, store });
+  const parts = createParts(config, { ...deps, metrics, store }, await loadTokenKeys(context));
   await parts.joinParts();
   await parts.manifests.follow(config.admission.manifestFolders ?? {}, parts);
   return parts;

@@ -1,11 +1,11 @@
-import { createPublicKey } from 'node:crypto';
 import { type KubeObject, objectKey, Secret, ServiceAccount } from '@kubelab/api';
 import { type Clock, rfc3339 } from '@kubelab/component-base';
 import type { FoundToken, TokenAuthenticator } from '../contracts/authenticator.ts';
+import type { TokenKeys } from '../contracts/token-keys.ts';
 import { serviceAccountGroups, serviceAccountUserName } from '../core/user.ts';
 import { type Lookup, served } from '../objects/lookup.ts';
 import type { Objects } from '../objects/objects.ts';
-import { type VerificationKey, verificationKey, verifyToken } from './token-keys.ts';
+import { verifyToken } from './token-keys.ts';
 
 const ISSUER = 'kubernetes/serviceaccount';
 const CLAIM = 'kubernetes.io/serviceaccount/';
@@ -17,8 +17,7 @@ const AUTO_GENERATED =
   'Use tokens from the TokenRequest API or manually created secret-based tokens instead of auto-generated secret-based tokens.';
 
 export interface LegacyTokensOptions {
-  /** Public keys (PEM) to verify tokens. */
-  readonly publicKeys: readonly (string | Buffer)[];
+  readonly tokenKeys: TokenKeys;
   /** The API server's own audiences. Legacy tokens contain no audiences, and are valid for these. */
   readonly audiences: readonly string[];
   readonly lookup: Lookup;
@@ -35,18 +34,16 @@ export interface LegacyTokensOptions {
  */
 export class LegacyServiceAccountTokens implements TokenAuthenticator {
   readonly #options: LegacyTokensOptions;
-  readonly #keys: readonly VerificationKey[];
 
   constructor(options: LegacyTokensOptions) {
     this.#options = options;
-    this.#keys = options.publicKeys.map((pem) => verificationKey(createPublicKey(pem)));
   }
 
   async authenticate(token: string, audiences: readonly string[]): Promise<FoundToken | undefined> {
     const { lookup, clock } = this.#options;
     const good = audiences.filter((audience) => this.#options.audiences.includes(audience));
     if (good.length === 0) return undefined;
-    const payload = await verifyToken(this.#keys, token, {
+    const payload = await verifyToken(this.#options.tokenKeys, token, {
       issuer: ISSUER,
       requiredClaims: ['sub'],
       nowMs: clock.now(),

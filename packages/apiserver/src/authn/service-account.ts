@@ -1,11 +1,11 @@
-import { createPrivateKey, createPublicKey } from 'node:crypto';
 import { Node, Pod, Secret, ServiceAccount, type KubeObject, type ResourceType } from '@kubelab/api';
 import { isObject } from '@kubelab/api/server';
 import { type Clock, counter, type Metrics, type Random } from '@kubelab/component-base';
 import type { FoundToken, TokenAuthenticator } from '../contracts/authenticator.ts';
+import type { TokenKeys, VerificationKey } from '../contracts/token-keys.ts';
 import { serviceAccountGroups, serviceAccountUserName, type User } from '../core/user.ts';
 import type { Lookup } from '../objects/lookup.ts';
-import { type VerificationKey, verificationKey, verifyToken } from './token-keys.ts';
+import { verifyToken } from './token-keys.ts';
 
 /** The private claims of a bound token. */
 export interface KubernetesClaims {
@@ -27,10 +27,7 @@ export interface Named {
 export interface ServiceAccountTokensOptions {
   /** New tokens name the first issuer. Tokens of all of them are accepted. */
   readonly issuers: readonly string[];
-  /** Private key (PEM) that signs tokens. */
-  readonly signingKey: string | Buffer;
-  /** Public keys (PEM) that verify tokens: the public half of the signing key, and older keys. */
-  readonly publicKeys: readonly (string | Buffer)[];
+  readonly tokenKeys: TokenKeys;
   readonly lookup: Lookup;
   readonly clock: Clock;
   readonly random: Random;
@@ -44,6 +41,8 @@ interface Verified {
   readonly subject: string;
   readonly id: string | undefined;
   readonly expiresMs: number;
+  /** The server's keys at that time. If they change, the token is verified again. */
+  readonly keys: readonly VerificationKey[];
 }
 
 const STALE = counter('serviceaccount_stale_tokens_total', 'Uses of tokens that the kubelet has replaced.');
@@ -62,17 +61,12 @@ const STALE_TOKEN = 'authentication.k8s.io/stale-token';
  */
 export class ServiceAccountTokens implements TokenAuthenticator {
   readonly #options: ServiceAccountTokensOptions;
-  readonly #signing: VerificationKey;
-  readonly #keys: readonly VerificationKey[];
+  readonly keys: TokenKeys;
   readonly #verified = new Map<string, Verified>();
 
   constructor(options: ServiceAccountTokensOptions) {
     this.#options = options;
-    const key = createPrivateKey(options.signingKey);
-    const own = verificationKey(createPublicKey(key));
-    this.#signing = { ...own, key };
-    const others = options.publicKeys.map((pem) => verificationKey(createPublicKey(pem)));
-    this.#keys = [own, ...others.filter(({ id }) => id !== own.id)];
+    this.keys = options.tokenKeys;
   }
 
   /**
@@ -85,22 +79,21 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     seconds: number,
     warnAfterSeconds?: number,
   ): Promise<{ token: string; expiresMs: number; credentialId: string }> {
-    const { SignJWT } = await import('jose');
     const nowSeconds = Math.floor(this.#options.clock.now() / 1000);
     const expires = nowSeconds + seconds;
     const { namespace, serviceaccount } = claims;
     const warnafter = warnAfterSeconds === undefined ? undefined : nowSeconds + warnAfterSeconds;
     const id = this.#options.random.uuid();
-    const token = await new SignJWT({ 'kubernetes.io': { ...claims, warnafter } })
-      .setProtectedHeader({ alg: this.#signing.algorithm, kid: this.#signing.id })
-      .setIssuer(this.issuer)
-      .setSubject(serviceAccountUserName(namespace, serviceaccount.name))
-      .setAudience([...audiences])
-      .setIssuedAt(nowSeconds)
-      .setNotBefore(nowSeconds)
-      .setExpirationTime(expires)
-      .setJti(id)
-      .sign(this.#signing.key);
+    const token = await this.keys.sign({
+      'kubernetes.io': { ...claims, warnafter },
+      iss: this.issuer,
+      sub: serviceAccountUserName(namespace, serviceaccount.name),
+      aud: audiences,
+      iat: nowSeconds,
+      nbf: nowSeconds,
+      exp: expires,
+      jti: id,
+    });
     return { token, expiresMs: expires * 1000, credentialId: `JTI=${id}` };
   }
 
@@ -126,7 +119,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
   async jwks(): Promise<object> {
     const { exportJWK } = await import('jose');
     const keys = await Promise.all(
-      this.#keys.map(async ({ id, key, algorithm }) => ({
+      this.#published.map(async ({ id, key, algorithm }) => ({
         use: 'sig',
         ...(await exportJWK(key)),
         kid: id,
@@ -141,14 +134,19 @@ export class ServiceAccountTokens implements TokenAuthenticator {
   }
 
   get algorithms(): string[] {
-    return [...new Set(this.#keys.map(({ algorithm }) => algorithm))];
+    return [...new Set(this.#published.map(({ algorithm }) => algorithm))];
+  }
+
+  get #published(): VerificationKey[] {
+    return this.keys.current.filter(({ isHidden }) => isHidden !== true);
   }
 
   /** Verifies a token's signature once, because each controller sends its token with every request. */
   async #verify(token: string): Promise<Verified | undefined> {
     const known = this.#verified.get(token);
-    if (known !== undefined && this.#options.clock.now() < known.expiresMs) return known;
-    const payload = await verifyToken(this.#keys, token, {
+    const keys = this.keys.current;
+    if (known?.keys === keys && this.#options.clock.now() < known.expiresMs) return known;
+    const payload = await verifyToken(this.keys, token, {
       issuer: [...this.#options.issuers],
       requiredClaims: ['exp', 'aud', 'sub'],
       nowMs: this.#options.clock.now(),
@@ -157,7 +155,7 @@ export class ServiceAccountTokens implements TokenAuthenticator {
     if (payload === undefined || claims === undefined) return undefined;
     const audiences = typeof payload.aud === 'string' ? [payload.aud] : (payload.aud ?? []);
     const expiresMs = (payload.exp ?? 0) * 1000;
-    const verified = { claims, audiences, subject: payload.sub ?? '', id: payload.jti, expiresMs };
+    const verified = { claims, audiences, subject: payload.sub ?? '', id: payload.jti, expiresMs, keys };
     if (this.#verified.size >= VERIFIED_TOKENS_MAX) this.#verified.clear();
     this.#verified.set(token, verified);
     return verified;

@@ -12,7 +12,7 @@ test('service account tokens tolerate one minute of clock skew', async () => {
     .setProtectedHeader({ alg: 'ES256' })
     .sign(privateKey);
   const isValidAt = async (seconds: number) =>
-    (await verifyToken([verificationKey(publicKey)], token, {
+    (await verifyToken({ current: [verificationKey(publicKey)] }, token, {
       issuer: 'lab',
       requiredClaims: [],
       nowMs: seconds * 1000,

@@ -1,14 +1,32 @@
-import { createHash, type KeyObject } from 'node:crypto';
+/** Reads the keys of service account tokens from files, and verifies tokens. */
+import { createHash, createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
 import type { JWTPayload } from 'jose';
-import { tokenAlgorithm } from '@kubelab/api/x509';
+import { checkTokenKey, tokenAlgorithm } from '@kubelab/api/x509';
+import type { FeatureGates } from '@kubelab/component-base/feature-gates';
+import type { TokenKeys, VerificationKey } from '../contracts/token-keys.ts';
 
 /** The allowed clock skew between this server and the token's issuer, as in upstream. */
 const LEEWAY_SECONDS = 60;
 
-export interface VerificationKey {
-  readonly id: string;
-  readonly key: KeyObject;
-  readonly algorithm: string;
+/** `publicKeys` may include older keys. All keys are PEM. */
+export function ownKeys(
+  signingKey: Buffer,
+  publicKeys: readonly Buffer[],
+  features: FeatureGates,
+): TokenKeys {
+  const key = createPrivateKey(signingKey);
+  checkTokenKey(key, features);
+  const own = verificationKey(createPublicKey(key));
+  const others = publicKeys.map((pem) => verificationKey(createPublicKey(pem)));
+  return {
+    current: [own, ...others.filter(({ id }) => id !== own.id)],
+    secondsMax: Infinity,
+    cacheSeconds: 3600,
+    async sign(claims) {
+      const { SignJWT } = await import('jose');
+      return new SignJWT(claims).setProtectedHeader({ alg: own.algorithm, kid: own.id }).sign(key);
+    },
+  };
 }
 
 export function verificationKey(key: KeyObject): VerificationKey {
@@ -23,16 +41,19 @@ export function verificationKey(key: KeyObject): VerificationKey {
  * TOKEN-2: the signature algorithm is determined by the key, not by the token.
  */
 export async function verifyToken(
-  keys: readonly VerificationKey[],
+  keys: Pick<TokenKeys, 'current' | 'lookFor'>,
   token: string,
   demands: { readonly issuer: string | string[]; readonly requiredClaims: string[]; readonly nowMs: number },
 ): Promise<JWTPayload | undefined> {
-  const { decodeProtectedHeader, jwtVerify, errors } = await import('jose');
+  const { decodeJwt, decodeProtectedHeader, jwtVerify, errors } = await import('jose');
   try {
     const { kid } = decodeProtectedHeader(token);
     const { issuer, requiredClaims, nowMs } = demands;
+    if (![issuer].flat().includes(decodeJwt(token).iss ?? '')) return undefined;
+    if (kid !== undefined) await keys.lookFor?.(kid);
+
     const options = { issuer, requiredClaims, currentDate: new Date(nowMs), clockTolerance: LEEWAY_SECONDS };
-    for (const { key, algorithm } of keys.filter(({ id }) => kid === undefined || id === kid)) {
+    for (const { key, algorithm } of keys.current.filter(({ id }) => kid === undefined || id === kid)) {
       try {
         return (await jwtVerify(token, key, { ...options, algorithms: [algorithm] })).payload;
       } catch (error) {

@@ -79,7 +79,9 @@ export function nonResourceRoutes(deps: RoutesDeps): NonResourceRoute[] {
  */
 function issuerRoutes(tokens: ServiceAccountTokens, jwksUri: () => string): NonResourceRoute[] {
   const cacheable = (document: object, contentType = 'application/json') =>
-    withHeaders(jsonBody(200, document, { contentType }), { 'cache-control': 'public, max-age=3600' });
+    withHeaders(jsonBody(200, document, { contentType }), {
+      'cache-control': `public, max-age=${tokens.keys.cacheSeconds}`,
+    });
   return [
     {
       path: '/.well-known/openid-configuration',

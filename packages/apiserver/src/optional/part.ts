@@ -4,6 +4,7 @@ import type { Context } from '../context.ts';
 import type { AdmissionPlugin, ManifestFolder } from '../contracts/admission.ts';
 import type { Authenticator, TokenAuthenticator } from '../contracts/authenticator.ts';
 import type { Authorizer } from '../contracts/authorizer.ts';
+import type { TokenKeys } from '../contracts/token-keys.ts';
 import type { Lookup } from '../objects/lookup.ts';
 import type { Store } from '../store/store.ts';
 
@@ -16,6 +17,8 @@ export interface OptionalPart<F = object> {
   readonly flags?: FlagSpecs;
   /** Wraps the store, for example to add encryption. The server uses the returned store. */
   wrapStore?(store: Store, context: Context<F>): Promise<Store>;
+  /** Returns the keys of service account tokens, if they do not come from files. */
+  tokenKeys?(context: Context<F>): Promise<TokenKeys | undefined>;
   /** Adds an authenticator. */
   joinAuthenticator?(
     authenticator: Authenticator,

@@ -3,6 +3,7 @@ import { bootstrapToken } from './bootstrap-token/part.ts';
 import { csi } from './csi/part.ts';
 import { devices } from './devices/part.ts';
 import { encryption } from './encryption/part.ts';
+import { externalSigner } from './external-signer/part.ts';
 import { oidc } from './oidc/part.ts';
 import type { OptionalPart } from './part.ts';
 import { requestHeader } from './request-header/part.ts';
@@ -16,6 +17,7 @@ export const PARTS: readonly OptionalPart[] = [
   bootstrapToken, // bootstrap tokens for new nodes
   oidc, // ID tokens of OpenID Connect issuers
   tokenWebhook, // webhook token authentication
+  externalSigner, // service account tokens that another program signs
   encryption, // encryption at rest
   admissionManifests, // webhooks and admission policies from files
   devices, // who may write which fields of ResourceClaims

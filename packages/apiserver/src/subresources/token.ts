@@ -83,8 +83,11 @@ export async function createToken(call: Call, deps: TokenDeps): Promise<Outcome>
     ...bound,
   };
   const wanted = spec.expirationSeconds;
-  const secondsMax = Math.floor(deps.flags['service-account-max-token-expiration'] / 1000);
-  const seconds = secondsMax > 0 ? Math.min(wanted, secondsMax) : wanted;
+  const { secondsMax } = deps.tokens.keys;
+  const seconds = Math.min(
+    wanted,
+    Math.floor(deps.flags['service-account-max-token-expiration'] / 1000) || secondsMax,
+  );
   if (seconds < wanted)
     call.warnings.add(`requested expiration of ${wanted} seconds shortened to ${seconds} seconds`);
   spec.expirationSeconds = seconds;
@@ -93,14 +96,15 @@ export async function createToken(call: Call, deps: TokenDeps): Promise<Outcome>
   const isOfPod = bound.pod !== undefined && seconds === KUBELET_SECONDS;
   const isForApi = audiences.every((audience) => deps.audiences.includes(audience));
   const isExtended = deps.flags['service-account-extend-token-expiration'] && isOfPod && isForApi;
+  const lifeSeconds = isExtended ? Math.min(EXTENDED_SECONDS, secondsMax) : seconds;
   const { token, expiresMs, credentialId } = await deps.tokens.issue(
     claims,
     audiences,
-    isExtended ? EXTENDED_SECONDS : seconds,
+    lifeSeconds,
     isExtended ? seconds : undefined,
   );
   attributes.annotate('authentication.kubernetes.io/issued-credential-id', credentialId);
-  const issuedMs = expiresMs - (isExtended ? EXTENDED_SECONDS : seconds) * 1000;
+  const issuedMs = expiresMs - lifeSeconds * 1000;
   request.metadata = { ...request.metadata, uid, creationTimestamp: rfc3339(issuedMs) };
   return {
     kind: 'object',

@@ -103,7 +103,10 @@ export class Harness {
     const { clock = realClock, random = realRandom, log = silentLogger } = options;
     const stopper = new AbortController();
     const deps = { store, clock, random, log, signal: stopper.signal };
-    const server = await ApiServer.create(testFlags(options.flags), deps);
+    const server = await ApiServer.create(testFlags(options.flags), deps).catch((error: unknown) => {
+      stopper.abort(error);
+      throw error;
+    });
     await server.load();
     await server.bootstrap();
     return new Harness(memory, server, stopper);

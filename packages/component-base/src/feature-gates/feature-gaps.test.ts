@@ -37,6 +37,7 @@ const IMPLEMENTED = words(`
   PodObservedGenerationTracking PodReadyToStartContainersCondition PodTopologyLabelsAdmission
   PortForwardWebsockets
   AtomicWriteVolumeUserFields ClusterTrustBundle ClusterTrustBundleProjection EmptyDirVolumeMode PodCertificateRequest
+  ExternalServiceAccountTokenSigner
   ProcMountType
   RelaxedServiceNameValidation ReloadKubeletClientCAFile ReloadKubeletServerCertificateFile
   RemoteRequestHeaderUID ResourceHealthStatus ResourceHealthStatusMessage RestartAllContainersOnContainerExits

@@ -11,7 +11,6 @@ const SELINUX = 'Volumes are not relabeled or mounted with an SELinux context.';
 
 export const FEATURE_GAPS: Readonly<Record<string, string>> = {
   CPUManagerPolicyOptions: 'The option `prefer-align-cpus-by-uncorecache` is rejected.',
-  ExternalServiceAccountTokenSigner: '`--service-account-signing-endpoint` is rejected.',
   HugepageAwareEviction: 'Nodes have no huge pages.',
   KubeletCgroupDriverFromCRI: 'The kubelet always uses the `cgroupfs` driver.',
   KubeletSeparateDiskGC: 'There are no `containerfs` eviction signals.',

@@ -115,10 +115,13 @@ export function repeated(earlier: string | undefined, value: string): string {
 
 /**
  * Adds the user's flags to a command line, replacing existing flags of the same name. The exception is
- * `--enable-admission-plugins`, where the user's plugins are added to the lab's.
+ * `--enable-admission-plugins`, where the user's plugins are added to the lab's. An external token
+ * signer replaces the key files.
  */
 export function withArgs(words: readonly string[], args: Readonly<Record<string, string>> = {}): string[] {
-  const isReplaced = (name: string) => Object.hasOwn(args, name) && name !== 'enable-admission-plugins';
+  const isReplaced = (name: string) =>
+    (Object.hasOwn(args, name) && name !== 'enable-admission-plugins') ||
+    (Boolean(args['service-account-signing-endpoint']) && /^service-account-(signing-)?key-file$/.test(name));
   return [
     ...words.filter((word) => !isReplaced(flagName(word))),
     ...Object.entries(args).flatMap(([name, values]) =>

@@ -86,7 +86,6 @@ const ACCESS_FLAG = /auth|admission|encryption|^oidc-|^service-account-/;
 const RESTRICTS: Readonly<Record<string, (value: string) => boolean>> = {
   'tls-min-version': (value) => !/^(VersionTLS1[012])?$/.test(value),
   'egress-selector-config-file': (value) => value !== '',
-  'service-account-signing-endpoint': (value) => value !== '',
 };
 
 /**
