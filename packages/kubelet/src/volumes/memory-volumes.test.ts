@@ -36,6 +36,6 @@ test('a tmpfs is resized in place, but not below the size of its files', { skip 
   assert.equal(await volumeResize(folder, 8 * MIB + 1), undefined);
 
   const tooSmall = must(await volumeResize(folder, MIB));
-  await assert.rejects(tooSmall.apply(), /remount/);
+  await assert.rejects(tooSmall.apply(), /to 1048576 bytes: it holds 2097152$/);
   assert.deepEqual([tooSmall.shrinks, await mebibytes()], [true, 8]);
 });

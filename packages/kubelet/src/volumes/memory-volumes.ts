@@ -1,5 +1,6 @@
 /** The size of an emptyDir with the medium `Memory`, which follows an in-place resize of its pod. */
 import { statfs } from 'node:fs/promises';
+import { basename } from 'node:path';
 import { bytesOf } from '@kubelab/api';
 import { ifMissing } from '@kubelab/component-base/errors';
 import type { FieldContext } from '../core/field-ref.ts';
@@ -39,6 +40,14 @@ export async function volumeResize(
   if (blocks === now.blocks || !(await isMounted(folder))) return undefined;
   return {
     shrinks: blocks < now.blocks,
-    apply: () => runCommand('mount', ['-o', `remount,size=${bytes}`, folder]),
+    async apply() {
+      // `mount` would only report a bad option.
+      const usedBytes = (now.blocks - now.bfree) * now.bsize;
+      if (usedBytes > blocks * now.bsize)
+        throw new Error(
+          `failed to resize volume ${basename(folder)} to ${bytes} bytes: it holds ${usedBytes}`,
+        );
+      await runCommand('mount', ['-o', `remount,size=${bytes}`, folder]);
+    },
   };
 }
