@@ -68,6 +68,20 @@ test('a kubelet gets 404 for a missing pod, and is told which object is missing 
     (await token('p')).json.message,
     /error validating audience "vault": persistentvolumeclaim "data" not found/,
   );
+
+  // A permission for the audience applies even then.
+  const rbac = '/apis/rbac.authorization.k8s.io/v1';
+  const rules = [
+    { verbs: ['request-serviceaccounts-token-audience'], apiGroups: [''], resources: ['vault'] },
+  ];
+  await api.make(`${rbac}/clusterroles`, { metadata: { name: 'vault' }, rules });
+  const binding = {
+    roleRef: { kind: 'ClusterRole', name: 'vault' },
+    subjects: [{ kind: 'User', name: as.name }],
+  };
+  await api.make(`${rbac}/clusterrolebindings`, { metadata: { name: 'vault' }, ...binding });
+  await api.ask(`GET ${rbac}/clusterrolebindings`);
+  assert.equal((await token('p')).code, 201);
 });
 
 test("KUBELET-2 a kubelet accesses only its own node's CSINode, ResourceSlices and PodCertificateRequests", async () => {

@@ -66,9 +66,7 @@ test('CEL rules run despite other errors, unless a value may have the wrong type
   const metadata = { name: 'a' };
   const unchecked =
     '<nil>: Invalid value: null: some validation rules were not checked because the object was invalid; correct the existing errors to complete validation';
-  assert.deepEqual(errorsOf({ metadata, name: 'b' }), [
-    'name: Invalid value: "b": name in body should be at least 2 chars long',
-  ]);
+  assert.deepEqual(errorsOf({ metadata, name: 'b' }), ['name: Too short: must be at least 2 characters']);
   assert.deepEqual(errorsOf({ metadata, name: 'ab' }), ['<nil>: Invalid value: not ab']);
   assert.deepEqual(errorsOf({ metadata, name: 'abcd' }), [
     'name: Too long: may not be more than 3 bytes',

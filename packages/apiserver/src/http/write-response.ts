@@ -27,7 +27,7 @@ export async function writeResponse(
   const all = {
     ...headers,
     ...(warnings.length > 0 && { warning: warningHeaders(warnings) }),
-    ...(gzip && { 'content-encoding': 'gzip', vary: 'Accept-Encoding' }),
+    ...(gzip && { 'content-encoding': 'gzip', vary: 'Accept-Encoding, Accept' }),
   };
   switch (response.kind) {
     case 'body': {

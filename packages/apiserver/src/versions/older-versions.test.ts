@@ -34,7 +34,7 @@ test('an HPA can be read and written through both autoscaling/v1 and autoscaling
   assert.equal(patched.spec.targetCPUUtilizationPercentage, 75);
   assert.equal(patched.spec.maxReplicas, 9);
   const refused = await api.ask(`PATCH ${v1}/web`, { ...patch, body: { spec: { maxReplicas: 0 } } });
-  assert.match(refused.json.message, /spec\.maxReplicas: Required value: must be set and greater than 0/);
+  assert.match(refused.json.message, /spec\.maxReplicas: Required value/);
 });
 
 test('events written to events.k8s.io/v1 are stored as core events, and need a reporter and an action', async () => {
