@@ -138,6 +138,8 @@ export interface Informer<T extends KubeObject> extends Lister<T> {
    */
   addIndex(name: string, values: (object: DeepReadonly<T>) => readonly string[]): void;
   hasSynced(): boolean;
+  /** Whether the cache includes the write with this resourceVersion, and all earlier ones. */
+  hasReached(resourceVersion: string): boolean;
 }
 
 /** Provides one informer for each resource, shared by all callers. */

@@ -32,6 +32,7 @@ export class CachedInformer<T extends KubeObject> implements Informer<T>, Reflec
   readonly #isOptional: boolean;
   readonly #log: Logger;
   #isSynced = false;
+  #resourceVersion = '0';
   #onSynced: (() => void)[] = [];
 
   constructor(
@@ -61,6 +62,9 @@ export class CachedInformer<T extends KubeObject> implements Informer<T>, Reflec
   }
   hasSynced(): boolean {
     return this.#isSynced;
+  }
+  hasReached(resourceVersion: string): boolean {
+    return Number(this.#resourceVersion) >= Number(resourceVersion);
   }
   /** Calls `fn` once the cache has synced, or immediately if it already has. */
   whenSynced(fn: () => void): void {
@@ -94,6 +98,10 @@ export class CachedInformer<T extends KubeObject> implements Informer<T>, Reflec
     for (const key of gone) this.#removeKey(key);
     this.#isSynced = true;
     for (const fn of this.#onSynced.splice(0)) fn();
+  }
+
+  reached(resourceVersion: string): void {
+    this.#resourceVersion = resourceVersion;
   }
 
   /** Marks an optional resource as synced with an empty cache while the server does not serve it. */

@@ -30,6 +30,8 @@ export interface ReflectorStore<T> {
    * keeps trying.
    */
   notServed?(): void;
+  /** Called with the resourceVersion of each list and bookmark, and before each event is applied. */
+  reached?(resourceVersion: string): void;
 }
 
 const PAGE_ITEMS = 500;
@@ -107,6 +109,7 @@ export class Reflector<T extends KubeObject> {
       objects.push(...page.items);
     } while (page.metadata.continue !== undefined && page.metadata.continue !== '');
 
+    this.#store.reached?.(page.metadata.resourceVersion);
     this.#store.replace(objects);
     this.#log.debug('listed', { count: objects.length, rev: page.metadata.resourceVersion });
     return page.metadata.resourceVersion;
@@ -134,11 +137,12 @@ export class Reflector<T extends KubeObject> {
    */
   #apply(event: WatchEvent<T>): string {
     this.#resetFailures();
-    if (event.type === 'BOOKMARK') return event.resourceVersion; // No object has changed.
+    const { resourceVersion } = event.type === 'BOOKMARK' ? event : event.object.metadata;
+    this.#store.reached?.(resourceVersion);
+    if (event.type === 'BOOKMARK') return resourceVersion; // No object has changed.
 
     // `contain` logs a handler's exception, so that the watch continues. `Origin` is for `kubelab trace`.
     const { type, object } = event;
-    const { resourceVersion } = object.metadata;
     const update = () => (type === 'DELETED' ? this.#store.remove(object) : this.#store.upsert(object));
     contain(this.#log, 'watch event', () => Origin.handling(resourceVersion, this.#clock.now(), update));
     return resourceVersion;

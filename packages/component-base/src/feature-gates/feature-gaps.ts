@@ -3,8 +3,6 @@
  * has been overlooked.
  */
 const CONFIG = 'The kubelet logs a warning if its configuration sets';
-const STALE =
-  'The controller waits up to five minutes for its cache to show its own writes, and then acts on stale data.';
 const WINDOWS = 'There are no Windows nodes.';
 const TOPOLOGY = `The topology manager has no options. ${CONFIG} \`topologyManagerPolicyOptions\`.`;
 const SELINUX = 'Volumes are not relabeled or mounted with an SELinux context.';
@@ -17,10 +15,6 @@ export const FEATURE_GAPS: Readonly<Record<string, string>> = {
   SELinuxChangePolicy: SELINUX,
   SELinuxMount: SELINUX,
   SELinuxMountReadWriteOncePod: SELINUX,
-  StaleControllerConsistencyDaemonSet: STALE,
-  StaleControllerConsistencyJob: STALE,
-  StaleControllerConsistencyReplicaSet: STALE,
-  StaleControllerConsistencyStatefulSet: 'The controller does not wait for its cache to show its own writes.',
   StructuredAuthenticationConfigurationEgressSelector:
     'Issuers are reached directly. The API server logs a warning if `egressSelectorType` is set.',
   TopologyManagerPolicyBetaOptions: TOPOLOGY,

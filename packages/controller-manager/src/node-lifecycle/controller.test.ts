@@ -622,3 +622,24 @@ test('the metrics show the size and health of a zone, and count evictions from z
   await live(3_000, ...nodeNames(4));
   assert.deepEqual(await values(), [4, 1, 75, 1]);
 });
+
+test('a starting node is not marked Unknown if only the API server, and not the cache, shows its Lease', async (t) => {
+  const { client, pass, stop } = await start([], lab, (fake) => {
+    fake.seed(Node, { metadata: { name: 'new' }, spec: {} });
+  });
+  t.after(stop);
+  client.intercept(failing({ verb: 'watch', resource: 'leases' }, undefined, 10_000));
+  client.dropWatches();
+  await pass(100);
+
+  // Changes of the Node show that the connection works, so nothing else makes the controller read the Lease.
+  const metadata = { name: 'new', namespace: 'kube-node-lease' };
+  client.seed(Lease, { metadata, spec: { renewTime: '2026-01-01T00:00:00.000000Z' } });
+  for (let ms = 0; ms <= STARTUP_GRACE_MS; ms += 200) {
+    client.mutate(Node, 'new', (node) => {
+      node.metadata.annotations = { at: String(ms) };
+    });
+    await pass(200);
+  }
+  assert.equal(ready(client, 'new'), undefined);
+});

@@ -152,7 +152,8 @@ export function nodeLifecycleController(
     // be stale, so read its Lease from the API server, several times before the node is marked Unknown.
     let nowMs = clock.monotonic();
     const isSuspect = heartbeats.isSuspect(name, nowMs);
-    const isOverdue = heartbeats.msLeft(name, nowMs) <= 0 && readiness(cached) !== 'Unknown';
+    const isMarked = getCondition(cached.status?.conditions, 'Ready')?.status === 'Unknown';
+    const isOverdue = heartbeats.msLeft(name, nowMs) <= 0 && !isMarked;
     const mayTurnSilent =
       isOverdue || (isSuspect && readiness(cached) === 'True' && heartbeats.isKnownAlive(name));
     if (mayTurnSilent || (isSuspect && heartbeats.msSinceContact(nowMs) > checkIntervalMs)) {

@@ -28,6 +28,7 @@ import {
 } from '@kubelab/api';
 import { type ControllerDeps, Expectations, type Informer, type ObjectKey } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
+import { CacheLag, LAG_CHECK_MS } from './cache-lag.ts';
 import { type Claimer, claimer } from './claim.ts';
 import { type Cached, copyOf, refOf } from './objects.ts';
 import type { CachedPod } from './pods.ts';
@@ -50,6 +51,7 @@ export class OwnedPods<O extends KubeObject> {
   readonly #pods: Informer<Pod>;
   readonly #claim: Claimer<Pod>;
   readonly #expectations: Expectations;
+  readonly #lag: CacheLag<O>;
   /** Maps each pod that is being deleted to the owner that expects the deletion. */
   readonly #deleting = new Map<string, { readonly uid: string; readonly key: ObjectKey }>();
   #enqueue: Enqueue = () => undefined;
@@ -59,6 +61,7 @@ export class OwnedPods<O extends KubeObject> {
     this.#of = of;
     this.#pods = deps.informers.of(Pod);
     this.#expectations = new Expectations(deps.clock);
+    this.#lag = new CacheLag(of.owners, this.#pods);
     this.#claim = claimer(deps, of.type, Pod, of.finalizer);
   }
 
@@ -82,7 +85,8 @@ export class OwnedPods<O extends KubeObject> {
    * between the two calls would count as observed but be missing from `claim`'s result.
    */
   areMet(owner: Cached<O>): boolean {
-    return this.#expectations.areMet(uidOf(owner));
+    // Expectations expire, even if the cache is still stale.
+    return this.#expectations.areMet(uidOf(owner)) && !this.#lag.isBehind(owner);
   }
 
   /**
@@ -91,7 +95,8 @@ export class OwnedPods<O extends KubeObject> {
    * owner again.
    */
   nextCheckMs(owner: Cached<O>, ...delaysMs: (number | undefined)[]): number | undefined {
-    const all = [...delaysMs, this.#expectations.msUntilExpiry(uidOf(owner))].filter(
+    const lagMs = this.#lag.isBehind(owner) ? LAG_CHECK_MS : undefined;
+    const all = [...delaysMs, this.#expectations.msUntilExpiry(uidOf(owner)) ?? lagMs].filter(
       (ms) => ms !== undefined,
     );
     return all.length === 0 ? undefined : Math.min(...all);
@@ -145,6 +150,7 @@ export class OwnedPods<O extends KubeObject> {
   async #createOne(owner: Cached<KubeObject>, pod: NewObject<Pod>): Promise<boolean> {
     try {
       const created = await this.#deps.client.create(Pod, pod);
+      this.#lag.created(owner, created);
       this.#deps.events.event(owner, 'Normal', 'SuccessfulCreate', `Created pod: ${created.metadata.name}`);
       return true;
     } catch (error) {

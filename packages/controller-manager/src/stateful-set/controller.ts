@@ -24,6 +24,7 @@ import {
 import { type ControllerDeps, type ControllerSpec, done, type ObjectKey, type Result } from '@kubelab/client';
 import { errorMessage } from '@kubelab/component-base';
 import { FeatureGates } from '@kubelab/component-base/feature-gates';
+import { CacheLag, LAG_CHECK_MS } from '../shared/cache-lag.ts';
 import { claimer } from '../shared/claim.ts';
 import { type CachedRevision, revisionHistory, templateOf } from '../shared/history.ts';
 import { refOf } from '../shared/objects.ts';
@@ -56,6 +57,7 @@ export function statefulSetController(deps: ControllerDeps, gates = new FeatureG
   const history = revisionHistory(deps, StatefulSet);
   const claims = informers.of(PersistentVolumeClaim);
   const claimPods = claimer(deps, StatefulSet, Pod);
+  const lag = new CacheLag(sets, pods);
 
   return {
     name: 'statefulset',
@@ -86,6 +88,8 @@ export function statefulSetController(deps: ControllerDeps, gates = new FeatureG
   async function reconcile(key: ObjectKey): Promise<Result> {
     const set = sets.get(key);
     if (set === undefined) return done;
+    // SS-4: a pod that the cache does not show yet may be of an old revision.
+    if (lag.isBehind(set)) return { requeueAfterMs: LAG_CHECK_MS };
     if (set.spec.updateStrategy?.type === 'Recreate' && !gates.enabled('StatefulSetRecreateStrategy')) {
       const why = `statefulset ${key} uses Recreate strategy but feature gate StatefulSetRecreateStrategy is disabled`;
       events.event(set, 'Warning', 'UnknownStrategy', why);
@@ -216,7 +220,9 @@ export function statefulSetController(deps: ControllerDeps, gates = new FeatureG
       if (leaving !== undefined) throw new Error(`pvc ${leaving} is being deleted`);
       const pod = statefulPod(set, ordinal, templateOf(revision), revision.metadata.name);
       const created = await ifFree(() => client.create(Pod, pod)); // SS-1
-      if (created !== undefined) events.event(set, 'Normal', 'SuccessfulCreate', `${what} successful`);
+      if (created === undefined) return;
+      lag.created(set, created);
+      events.event(set, 'Normal', 'SuccessfulCreate', `${what} successful`);
     } catch (error) {
       if (isNamespaceTerminating(error)) return;
       events.event(set, 'Warning', 'FailedCreate', `${what} failed error: ${errorMessage(error)}`);
