@@ -104,3 +104,22 @@ test("a ServiceCIDR that Kubernetes' API server stored as v1beta1 is read as v1"
     spec,
   });
 });
+
+test('a trust bundle from v1alpha1 and a pod certificate request from v1beta1 keep all their fields', () => {
+  const alpha = read('clustertrustbundles', (text) => text.replaceAll('k8s.io/v1beta1', 'k8s.io/v1alpha1'));
+  assert.deepEqual(alpha, read('clustertrustbundles'));
+
+  const request = {
+    kind: 'PodCertificateRequest',
+    metadata: { namespace: 'ns', name: 'old' },
+    spec: { signerName: 'example.com/a', pkixPublicKey: 'AAAA', proofOfPossession: 'BBBB' },
+    status: { certificateChain: 'PEM' },
+  };
+  const stored = JSON.stringify({ apiVersion: 'certificates.k8s.io/v1beta1', ...request });
+  const key = '/registry/podcertificaterequests/ns/old';
+  const { value } = inOwnForm({ key, value: Buffer.from(stored), modRevision: 1 });
+  assert.partialDeepStrictEqual(JSON.parse(Buffer.from(value).toString()), {
+    ...request,
+    apiVersion: 'certificates.k8s.io/v1',
+  });
+});

@@ -34,3 +34,14 @@ test('a runAsUser or fsGroup that is not mapped in the user namespace is reporte
   assert.match((await problem(ROOTLESS, 65_537, 0)) ?? '', /^runAsUser 65537 .* up to 65536 .*subuid/);
   assert.match((await problem(ROOTLESS, 0, 70_000)) ?? '', /^fsGroup 70000 .*subgid/);
 });
+
+test("a volume's user that is not mapped in the user namespace is reported", async () => {
+  const items = [{ key: 'a', path: 'a', user: 70_000 }];
+  for (const source of [
+    { secret: { defaultUser: 70_000 } },
+    { projected: { sources: [{ secret: { items } }] } },
+  ]) {
+    const spec = { containers: [], volumes: [{ name: 'v', ...source }] };
+    assert.match((await unmappedIdProblem({ spec }, async () => ROOTLESS)) ?? '', /^a volume's user 70000 /);
+  }
+});
