@@ -92,7 +92,7 @@ export class TestLab {
         : [...words.slice(0, separator), '--name', this.name, ...words.slice(separator)];
     return execute(join(this.checkout, 'kubelab'), own, {
       ...options,
-      env: { KUBELAB_HOME: this.home, ...options.env },
+      env: { KUBELAB_HOME: this.home, KUBECACHEDIR: join(this.home, 'kube-cache'), ...options.env },
     });
   }
 
