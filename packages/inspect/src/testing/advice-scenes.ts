@@ -20,17 +20,7 @@ import {
   ready,
   type Stored,
 } from './fake-cluster.ts';
-import {
-  granted,
-  ingress,
-  ingressClass,
-  one,
-  pending,
-  policy,
-  type Scene,
-  scene,
-  waiting,
-} from './scene.ts';
+import { granted, ingress, ingressClass, one, pending, policy, type Scene, scene, waiting } from './scene.ts';
 
 const { CLAIMS, CONFIG_MAPS, DEPLOYMENTS, JOBS, PODS, REPLICA_SETS, SECRETS, SLICES, VOLUMES } = kinds;
 const { ACCOUNTS } = kinds;
