@@ -26,6 +26,8 @@ test('a pod that cannot reach the node’s name server uses the node’s forward
   assert.deepEqual(servers({}, '127.0.0.11'), ['10.96.0.10']);
   assert.equal(servers({ dnsPolicy: 'Default' }, '10.0.0.1'), undefined);
   assert.equal(servers({ hostNetwork: true }, '127.0.0.11'), undefined);
+  assert.deepEqual(servers({ dnsPolicy: 'Default' }, 'fe80::1%3'), ['172.18.0.2']);
+  assert.equal(servers({ hostNetwork: true }, 'fe80::1%3'), undefined);
 });
 
 test('a pod’s dnsConfig is merged with the node’s resolv.conf if its policy uses that file', () => {

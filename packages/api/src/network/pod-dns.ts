@@ -69,15 +69,15 @@ export function podDns({
   const { dnsConfig, dnsPolicy = 'ClusterFirst', hostNetwork = false } = pod.spec;
   const isClusterFirst =
     dnsPolicy === 'ClusterFirstWithHostNet' || (dnsPolicy === 'ClusterFirst' && !hostNetwork);
+  // An address such as `fe80::1%eth0` names an interface of the node, which a pod does not have.
+  const inherited = nodeDns.servers.filter((server) => hostNetwork || !server.includes('%'));
   // Pods cannot reach a name server on the node's loopback address, which is common if the node is itself a
   // container. In that case they use the node's forwarder, or else cluster DNS. Both forward queries to that
   // server.
   const isOutOfReach =
-    !hostNetwork &&
-    nodeDns.servers.length > 0 &&
-    nodeDns.servers.every((server) => /^(127\.|::1$)/.test(server));
+    !hostNetwork && nodeDns.servers.length > 0 && inherited.every((server) => /^(127\.|::1$)/.test(server));
   const { isChanged = false, forwarder, ...ofNode } = nodeDns;
-  let base: DnsConfig = ofNode;
+  let base: DnsConfig = { ...ofNode, servers: inherited };
   if (dnsPolicy === 'None') base = NOTHING;
   else if (isClusterFirst && clusterDns.length > 0) {
     const searches = unique([
@@ -87,7 +87,8 @@ export function podDns({
     base = { servers: clusterDns, searches, options: ['ndots:5'] };
   } else if (isOutOfReach && forwarder !== undefined) base = { ...ofNode, servers: [forwarder] };
   else if (isOutOfReach && clusterDns.length > 0) base = { ...ofNode, servers: clusterDns };
-  else if (dnsConfig === undefined && !isChanged) return undefined;
+  else if (dnsConfig === undefined && !isChanged && inherited.length === nodeDns.servers.length)
+    return undefined;
   if (dnsConfig === undefined) return base;
   const options = (dnsConfig.options ?? []).map(({ name = '', value }) =>
     value === undefined || value === '' ? name : `${name}:${value}`,

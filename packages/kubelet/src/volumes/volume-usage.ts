@@ -11,8 +11,6 @@ export interface VolumeUsage {
   readonly inodesFree?: number | undefined;
   readonly inodes?: number | undefined;
   readonly inodesUsed?: number | undefined;
-  /** Absent if the driver does not report a volume condition. */
-  readonly isAbnormal?: boolean | undefined;
 }
 
 export type UsageFigures = Omit<VolumeUsage, 'name' | 'claim'>;

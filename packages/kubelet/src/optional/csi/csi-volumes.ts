@@ -70,7 +70,6 @@ export interface DriverUsage {
 
 export interface DriverStats {
   readonly usage: readonly DriverUsage[];
-  readonly volumeCondition: { readonly abnormal: boolean; readonly message: string } | null;
 }
 
 const PLUGIN = 'kubernetes.io~csi';
@@ -376,7 +375,7 @@ async function readRecord(place: string): Promise<MountRecord | undefined> {
 const BYTES = 1;
 const INODES = 2;
 
-export function usageOf({ usage, volumeCondition }: DriverStats): UsageFigures {
+export function usageOf({ usage }: DriverStats): UsageFigures {
   const ofUnit = (unit: number) => usage.find((one) => one.unit === unit);
   const number = (value: number | bigint | undefined) => (value === undefined ? undefined : Number(value));
   const bytes = ofUnit(BYTES);
@@ -388,6 +387,5 @@ export function usageOf({ usage, volumeCondition }: DriverStats): UsageFigures {
     inodesFree: number(inodes?.available),
     inodes: number(inodes?.total),
     inodesUsed: number(inodes?.used),
-    isAbnormal: volumeCondition?.abnormal,
   };
 }

@@ -159,11 +159,10 @@ function localVolumes({ spec }: PodFigures['pod'], found: VolumesOfPod): FileUsa
 function volumeStats({ metadata }: PodFigures['pod'], found: VolumesOfPod) {
   if (found === undefined || found.volumes.length === 0) return {};
   return {
-    volume: found.volumes.map(({ claim, isAbnormal, ...figures }) => ({
+    volume: found.volumes.map(({ claim, ...figures }) => ({
       time: rfc3339(found.atMs),
       ...figures,
       ...(claim === undefined ? {} : { pvcRef: { name: claim, namespace: metadata.namespace } }),
-      ...(isAbnormal === undefined ? {} : { volumeHealthStats: { abnormal: isAbnormal } }),
     })),
   };
 }

@@ -55,7 +55,7 @@ export class VolumeFigures {
         if (volume.claim === undefined) continue;
         const labels = { namespace: metadata.namespace ?? '', persistentvolumeclaim: volume.claim };
         for (const [field, metric] of STATS)
-          if (volume[field] !== undefined) scrape.set(metric, labels, Number(volume[field]));
+          if (volume[field] !== undefined) scrape.set(metric, labels, volume[field]);
       }
   }
 }
@@ -68,8 +68,4 @@ const STATS: readonly (readonly [keyof UsageFigures, Metric<'gauge', (typeof CLA
   ['inodes', gauge('kubelet_volume_stats_inodes', 'The maximum number of inodes.', CLAIM)],
   ['inodesFree', gauge('kubelet_volume_stats_inodes_free', 'Free inodes.', CLAIM)],
   ['inodesUsed', gauge('kubelet_volume_stats_inodes_used', 'Used inodes.', CLAIM)],
-  [
-    'isAbnormal',
-    gauge('kubelet_volume_stats_health_status_abnormal', '1 if the volume is unhealthy.', CLAIM),
-  ],
 ];
