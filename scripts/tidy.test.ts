@@ -311,7 +311,7 @@ suite('tidy', () => {
     // Collect the feature gates that the code uses. A gate can appear in an `enabled()` call or in a
     // `feature` field. In a file that uses the `Feature` type, table keys count too.
     const asked = sources
-      .filter(({ pkg }) => pkg !== 'component-base')
+      .filter(({ path }) => !path.includes('/feature-gates/'))
       .flatMap(({ text }) => [
         ...text.matchAll(/(?:\b(?:enabled|ifEnabled|unlessEnabled)\(\s*|\bfeature: )'(\w+)'/g),
         ...(/\bFeature\b/.test(text) ? text.matchAll(/^ +(\w+): [[{]/gm) : []),

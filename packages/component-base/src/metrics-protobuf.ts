@@ -72,7 +72,7 @@ function nativeBuckets(series: Series): { schema: number; native: Map<number, nu
   }
 }
 
-/** A span is a run of buckets that have observations. Each count is sent as a change from the previous one. */
+/** A span is a run of buckets that have observations. Counts are sent as differences. */
 function spansAndDeltas(native: ReadonlyMap<number, number>): Buffer[] {
   const spans: { readonly offset: number; length: number }[] = [];
   const deltas: Buffer[] = [];

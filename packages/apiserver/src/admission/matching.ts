@@ -6,13 +6,13 @@ import {
   labelSelectorMatcher,
   type NamedRuleWithOperations,
   Namespace,
+  type ResourceType,
 } from '@kubelab/api';
 import { isEmptySelector, type ServedResource } from '@kubelab/api/server';
 import { admissionRuleMatches } from '@kubelab/api/rbac';
 import { type Attributes, isCore } from '../contracts/admission.ts';
 import type { Lookup } from '../objects/lookup.ts';
 import { equivalentsOf } from './equivalents.ts';
-import type { Manifests } from './manifests.ts';
 
 export type Rule = DeepReadonly<NamedRuleWithOperations>;
 
@@ -30,7 +30,8 @@ export interface Matching {
 
 export interface MatchingDeps {
   readonly lookup: Lookup;
-  readonly manifests: Manifests;
+  /** The webhook configurations and policies from files. */
+  readonly manifests: { list<T extends KubeObject>(type: ResourceType<T>): readonly T[] };
   readonly kinds: () => readonly ServedResource[];
 }
 

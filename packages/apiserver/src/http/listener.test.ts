@@ -189,7 +189,7 @@ test('large responses and streaming lists are compressed for clients that accept
     `${CM}?watch=1&sendInitialEvents=true&allowWatchBookmarks=true&resourceVersionMatch=NotOlderThan`,
   );
   const lines = createInterface(watch.stream.pipe(createGunzip()))[Symbol.asyncIterator]();
-  const next = async () => JSON.parse((await lines.next()).value);
+  const next = async () => JSON.parse(String((await lines.next()).value));
   assert.equal((await next()).object.data.value, value);
   assert.equal((await next()).type, 'BOOKMARK');
   await create('small', 'y');

@@ -51,7 +51,7 @@ export async function deleteObject(call: Call, registry: Registry): Promise<Outc
   return { kind: 'object', code: 200, object: { ...status, metadata: versionOf(entry) } };
 }
 
-/** Returns the metadata of a Status that reports a write, so that a client can wait for its cache to show it. */
+/** Returns the metadata of a Status that reports a write, so that clients can wait for their caches. */
 export function versionOf({ revision }: CacheEntry): Status['metadata'] {
   return { resourceVersion: String(revision) };
 }

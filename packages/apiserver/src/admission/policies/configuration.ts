@@ -20,7 +20,9 @@ import {
   validatingPolicyErrors,
 } from './validate.ts';
 
-const RESERVED = `names ending with "${STATIC_SUFFIX}" are reserved for static manifest-based configurations and cannot be managed via the API`;
+const RESERVED =
+  `names ending with "${STATIC_SUFFIX}" are reserved for static manifest-based configurations ` +
+  'and cannot be managed via the API';
 const REVIEWS =
   /^((selfsubject|token)reviews\.authentication|((local|self)?subjectaccess|selfsubjectrules)reviews\.authorization)\.k8s\.io$/;
 

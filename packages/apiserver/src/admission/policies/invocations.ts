@@ -61,7 +61,7 @@ interface Invocations<P, B> {
 
 /**
  * Returns the policies that apply to this write: those from files and then those from the API, each ordered
- * by name. A binding only binds a policy from the same source. Misconfigured policies are returned in `wrong`.
+ * by name. A binding only binds a policy from the same source. `wrong` has the misconfigured ones.
  */
 export async function invocationsFor<P extends Policy, B extends Binding>(
   attributes: Attributes,
@@ -72,7 +72,7 @@ export async function invocationsFor<P extends Policy, B extends Binding>(
   const invocations: Invocations<P, B> = { found: [], wrong: [] };
   if (isReview(attributes)) return invocations;
 
-  const sources: Pick<PolicyDeps['manifests'], 'list'>[] = isExemptFromPolicies(attributes)
+  const sources: PolicyDeps['manifests'][] = isExemptFromPolicies(attributes)
     ? [deps.manifests]
     : [deps.manifests, deps.lookup];
   for (const source of sources) {
