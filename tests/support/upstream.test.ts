@@ -1,4 +1,6 @@
-/** Runs `install-upstream.sh` against a mirror on the loopback interface, whose programs only print a version. */
+/**
+ * Runs `install-upstream.sh` against a mirror on the loopback interface, whose programs only print a version.
+ */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { hash } from 'node:crypto';
@@ -21,8 +23,9 @@ const skip = process.platform !== 'linux' && 'the servers are only published for
 
 /** Returns a folder with etcd and an outdated API server, and a function that installs into it. */
 async function setUp(t: TestContext, serve: (path: string) => string | undefined) {
-  const { path: folder, remove } = await mkdtempDisposable(join(tmpdir(), 'upstream-'));
-  t.after(remove);
+  const temporary = await mkdtempDisposable(join(tmpdir(), 'upstream-'));
+  t.after(() => temporary.remove());
+  const folder = temporary.path;
   await writeFile(join(folder, 'etcd'), '', { mode: 0o755 });
   await writeFile(join(folder, 'kube-apiserver'), program('v1.34.3'), { mode: 0o755 });
 

@@ -13,8 +13,9 @@ export const UPSTREAM_DIR = resolve(process.env.KUBELAB_TEST_UPSTREAM || join(RO
 const PROGRAMS = ['etcd', 'kube-apiserver', 'kube-scheduler', 'kube-controller-manager', 'kubectl'];
 
 /**
- * Returns the reason to skip tests that need the programs, or false. Throws if a program is from another minor
- * version than kubelab's, because a comparison with it would report the differences between the versions.
+ * Returns the reason to skip tests that need the programs, or false. Throws if a program is from another
+ * minor version than kubelab's, because a comparison with it would report the differences between the
+ * versions.
  */
 export function withoutPrograms(programs = PROGRAMS, folder = UPSTREAM_DIR): string | false {
   const missing = programs.filter((name) => !existsSync(join(folder, name)));

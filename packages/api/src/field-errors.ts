@@ -143,7 +143,9 @@ export function withoutRatcheted(errors: FieldError[], ofStored: () => readonly 
   return errors.filter((error) => !error.isRatcheted || !broken.has(ruleOf(error)));
 }
 
-/** Marks errors that only count if a feature gate is enabled. The rule itself does not need to see the gates. */
+/**
+ * Marks errors that only count if a feature gate is enabled. The rule itself does not need to see the gates.
+ */
 export function* ifEnabled(name: Feature, errors: Iterable<FieldError>): Iterable<FieldError> {
   for (const error of errors) yield { ...error, gate: { name, isEnabled: true } };
 }

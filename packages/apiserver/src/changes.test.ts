@@ -85,7 +85,7 @@ test('the response to removing the last finalizer does not contain that finalize
   const marked = await api.ask(`DELETE ${CM}/held`);
   const freed = await merge(`${CM}/held`, { metadata: { finalizers: null } });
   assert.deepEqual([freed.code, freed.json.metadata.finalizers], [200, undefined]);
-  assert.equal(freed.json.metadata.resourceVersion, marked.json.metadata.resourceVersion);
+  assert.ok(Number(freed.json.metadata.resourceVersion) > Number(marked.json.metadata.resourceVersion));
   assert.equal((await api.ask(`GET ${CM}/held`)).code, 404);
 });
 

@@ -72,7 +72,7 @@ async function write(
   const dryRun = isDryRun(call.query.getAll('dryRun'));
   let asked: KubeObject | undefined;
   /** The object to return to the client if the update does not write anything to etcd. */
-  let answer: CacheEntry | undefined;
+  let answer: KubeObject | undefined;
   let stored: [object: KubeObject, old: KubeObject] | undefined;
   const changed = await withAllocation(
     allocator,
@@ -95,15 +95,17 @@ async function write(
         // Respond with the updated object even if it is not stored, because clients use the response for
         // their next steps. This applies to a dry run, and to an update that deletes the object by removing
         // its last finalizer.
-        if (change.type === 'delete') answer = unstored(object, current);
-        else answer = dryRun && change.type === 'put' ? unstored(change.object, current) : undefined;
+        if (change.type === 'delete') answer = object;
+        else answer = dryRun && change.type === 'put' ? change.object : undefined;
         stored = !dryRun && change.type === 'put' ? [object, current.object] : undefined;
         if (!dryRun) return change;
         return { type: 'none' };
       }),
   );
   if (stored !== undefined) registry.certificates.observe(call.resource, ...stored);
-  return { kind: 'entry', code: 200, entry: answer ?? changed.entry };
+  // After a deletion, the response has the resourceVersion of that deletion.
+  const entry = answer === undefined ? changed.entry : unstored(answer, changed.entry);
+  return { kind: 'entry', code: 200, entry };
 }
 
 export function unstored(object: KubeObject, current: CacheEntry): CacheEntry {

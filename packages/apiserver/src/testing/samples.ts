@@ -1,5 +1,6 @@
 /**
- * One valid object of every stored kind that needs no key or certificate, keyed by `plural.group` (only the plural for the core group).
+ * One valid object of every stored kind that needs no key or certificate, keyed by `plural.group` (only the
+ * plural for the core group).
  */
 const podSpec = { containers: [{ name: 'c', image: 'i' }] };
 const labels = { app: 'web' };

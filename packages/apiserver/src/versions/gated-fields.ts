@@ -14,8 +14,8 @@ export interface GatedField {
 }
 
 /**
- * Of these gates' fields, only the listed values are dropped, and validation rejects the others. Dropping those
- * would run a pod with less isolation than it asks for.
+ * Of these gates' fields, only the listed values are dropped, and validation rejects the others. Dropping
+ * those would run a pod with less isolation than it asks for.
  */
 const DROPPED_VALUES = new Map<string, readonly unknown[]>([
   ['NetworkIsolatedPods', ['Default']],

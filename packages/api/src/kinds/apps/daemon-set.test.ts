@@ -30,3 +30,9 @@ test("a DaemonSet's template generation must be an integer, unless the stored on
   assert.deepEqual([isRejected('x'), isRejected(''), isRejected('1.5', '1')], [true, true, true]);
   assert.deepEqual([isRejected('-3'), isRejected('7', '1'), isRejected('x', 'x')], [false, false, false]);
 });
+
+test("a write to a DaemonSet's status keeps the template generation", () => {
+  const set = daemonSet('0');
+  prepareForUpdate(type, set, daemonSet('3'), 'status');
+  assert.equal(set.metadata.annotations?.[GENERATION], '3');
+});

@@ -38,6 +38,7 @@ export const daemonSetRules: KindRules<DaemonSet> = {
   }),
   prepareForCreate: countTemplate,
   prepareForUpdate: countTemplate,
+  subresources: { status: countTemplate },
   validate: validateDaemonSet,
   validateStatus: validateDaemonSetStatus,
   warnings: onNewSpec(workloadWarnings),

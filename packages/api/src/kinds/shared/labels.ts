@@ -25,7 +25,10 @@ export function* validateAnnotations(
   if (bytes > ANNOTATIONS_BYTES_MAX) yield tooLong(path, ANNOTATIONS_BYTES_MAX);
 }
 
-/** Validates the user annotations that are passed to a pod certificate's signer. Each key must have a domain prefix. */
+/**
+ * Validates the user annotations that are passed to a pod certificate's signer. Each key must have a domain
+ * prefix.
+ */
 export function* validateUserAnnotations(
   annotations: Record<string, string> | undefined,
   field: string,

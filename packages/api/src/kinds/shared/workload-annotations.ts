@@ -1,4 +1,6 @@
-/** Validates the annotations with which a controller assigns its Jobs or Deployments to a Workload's template. */
+/**
+ * Validates the annotations with which a controller assigns its Jobs or Deployments to a Workload's template.
+ */
 import { invalid, ratcheted, required } from '../../field-errors.ts';
 import type { KubeObject, NewMeta } from '../../meta.ts';
 import type { Errors } from './checks.ts';

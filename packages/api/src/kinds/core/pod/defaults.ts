@@ -54,8 +54,8 @@ function httpActions(container: Container | undefined): (HTTPGetAction | undefin
 }
 
 /**
- * Removes the default `protocol` where the stored pod has none, because it predates the field. Adding it would
- * count as a change to the spec, and the update would be rejected.
+ * Removes the default `protocol` where the stored pod has none, because it predates the field. Adding it
+ * would count as a change to the spec, and the update would be rejected.
  */
 export function keepStoredProtocols({ spec }: Pod, old: Pod): void {
   const stored = runningContainers(old.spec).flatMap(httpActions);
@@ -73,8 +73,8 @@ const isCompute = (name: string) => name === 'cpu' || name === 'memory';
 const isPodLevel = (name: string) => isCompute(name) || isPageSize(name);
 
 /**
- * Completes the pod-level resources, if the pod sets any. This runs after mutating admission, so that it counts
- * injected containers and a LimitRange's defaults.
+ * Completes the pod-level resources, if the pod sets any. This runs after mutating admission, so that it
+ * counts injected containers and a LimitRange's defaults.
  */
 export function defaultPodLevelResources(spec: PodSpec): void {
   const { resources, initContainers } = spec;
