@@ -67,11 +67,6 @@ const ON_PURPOSE: readonly Known[] = [
     reason: 'Server-side apply to the scale of a custom resource works. Upstream responds with 500.',
   },
   {
-    line: /^watch services\/v1: types\.events\.\d\.object\.spec\.internalTrafficPolicy \| kubelab \(absent\)/,
-    reason:
-      'An ExternalName Service has no internalTrafficPolicy. Upstream removes it from responses, but not from watch events.',
-  },
-  {
     line: /^watch customresourcedefinitions: things\.collection\./,
     reason:
       'A deletecollection of definitions deletes their objects first, as a DELETE does. Upstream skips the cleanup finalizer.',

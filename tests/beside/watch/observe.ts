@@ -3,6 +3,7 @@
  */
 import assert from 'node:assert/strict';
 import { createInterface } from 'node:readline';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { mergePatch } from '@kubelab/api/server';
 import type { Answer, Connection, Item } from '../connection.ts';
 import { type Facts, factsOf } from '../facts.ts';
@@ -36,6 +37,8 @@ interface Event {
 }
 
 const WATCH_MS = 180_000;
+const LIST_ATTEMPTS_MAX = 100;
+const LIST_PAUSE_MS = 200;
 /**
  * Deletion timestamps are rounded to multiples of this period before they are compared. A test case's grace
  * period must therefore be either much shorter than this, or a multiple of it.
@@ -102,7 +105,7 @@ async function watch(
   api: Connection,
   { collection, query = '', last }: Watched & Pick<Required<Watched>, 'last'>,
 ): Promise<{ events: Promise<Event[]> }> {
-  const { body } = await api.ask({ method: 'GET', path: collection });
+  const { body } = await list(api, collection);
   const path = `${collection}?watch=true&resourceVersion=${body.metadata.resourceVersion}&${query}`;
   const response = await api.send({ method: 'GET', path }, AbortSignal.timeout(WATCH_MS));
   assert.equal(response.statusCode, 200, path);
@@ -120,6 +123,19 @@ async function watch(
   // Avoid an unhandled rejection, because the caller only awaits this promise after the cases have run.
   events.catch(() => undefined);
   return { events };
+}
+
+/** Upstream responds with 429 until it has filled the cache of a new custom resource. */
+async function list(api: Connection, path: string): Promise<Answer> {
+  for (let attempt = 1; ; attempt++) {
+    const answer = await api.ask({ method: 'GET', path });
+    if (answer.code === 429 && attempt < LIST_ATTEMPTS_MAX) {
+      await sleep(LIST_PAUSE_MS);
+      continue;
+    }
+    assert.equal(answer.code, 200, JSON.stringify(answer.body));
+    return answer;
+  }
 }
 
 const typesOf = (events: readonly Event[]) => events.map(({ type }) => type).join(' ');
