@@ -48,11 +48,11 @@ import { type DialService, type PickEndpoint, ServiceAgent } from './outbound/se
 import { WebhookClient } from './outbound/webhook-client.ts';
 import { Pipeline } from './pipeline.ts';
 import { podDialer } from './proxy/dial-pod.ts';
+import { dialEndpoint, serviceEndpoint } from './proxy/dial-service.ts';
 import { CertificateMetrics } from './registry/certificate-metrics.ts';
 import { dispatch } from './registry/dispatch.ts';
 import type { Registry } from './registry/registry.ts';
 import { ServiceAllocator } from './services/allocator.ts';
-import { dialEndpoint, serviceEndpoint } from './services/dial-service.ts';
 import { PortRange } from './services/port-range.ts';
 import { repairClaims } from './services/repair-claims.ts';
 import { IpAddressRepair } from './services/repair-ip-addresses.ts';

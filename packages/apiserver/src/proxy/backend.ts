@@ -9,7 +9,7 @@ import { kubeletOf, podOf } from '../kubelet/locate.ts';
 import type { Lookup } from '../objects/lookup.ts';
 import { dialAddress } from '../outbound/dial-address.ts';
 import type { Call } from '../registry/call.ts';
-import { randomEndpoint } from '../services/dial-service.ts';
+import { randomEndpoint } from './dial-service.ts';
 import { podDialer } from './dial-pod.ts';
 
 /** The destination of a proxied request. */

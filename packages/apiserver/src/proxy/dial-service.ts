@@ -12,7 +12,7 @@ import {
 import type { Random } from '@kubelab/component-base';
 import { harmless } from '@kubelab/component-base/errors';
 import type { Lookup } from '../objects/lookup.ts';
-import type { DialPod } from '../proxy/dial-pod.ts';
+import type { DialPod } from './dial-pod.ts';
 
 /** A ready endpoint for a port of a Service. */
 export interface ServiceEndpoint {
