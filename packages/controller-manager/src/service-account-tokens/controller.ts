@@ -75,8 +75,8 @@ export function tokensController(
 }
 
 /**
- * Signs tokens with the cluster's service-account key (RSA, ECDSA or ML-DSA, PEM). Throws if the text is not such a
- * key.
+ * Signs tokens with the cluster's service-account key (RSA, ECDSA or ML-DSA, PEM). Throws if the text is not
+ * such a key.
  */
 export class TokenSigner {
   readonly #key: KeyObject;
