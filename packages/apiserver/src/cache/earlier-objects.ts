@@ -1,6 +1,6 @@
 /**
  * Converts the objects that earlier releases stored for Kubernetes 1.36. An object is converted each time it
- * is read from etcd, until its next write. That also covers the objects that a reset or a restore brings back.
+ * is read from etcd, until its next write. That also covers what a reset or a restore brings back.
  */
 import {
   getCondition,
@@ -41,7 +41,9 @@ const CHANGED = new Set([
   'workloads',
 ]);
 
-const REMOVED_VERSION = new RegExp(`"apiVersion":"(${[...SUCCESSORS.keys()].map(RegExp.escape).join('|')})"`);
+const REMOVED_VERSION = new RegExp(
+  `"apiVersion":"(${[...SUCCESSORS.keys()].map((version) => RegExp.escape(version)).join('|')})"`,
+);
 const OLD_MAPPINGS = 'nodeAllocatableResourceMappings';
 
 const storageVersions = new Map<string, string | undefined>();

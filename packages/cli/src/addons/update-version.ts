@@ -1,4 +1,4 @@
-/** After an update of kubelab, puts the new Kubernetes version into the add-ons, as `kubeadm upgrade` does. */
+/** After an update, puts the new Kubernetes version into the add-ons, as `kubeadm upgrade` does. */
 import { ConfigMap, DaemonSet, ignoring } from '@kubelab/api';
 import type { KubeClient } from '@kubelab/client';
 import { KUBERNETES_VERSION } from '@kubelab/component-base';

@@ -47,7 +47,7 @@ async function start(t: TestContext, prepare?: (fake: DiscoverableClient) => voi
   return {
     ...harness,
     status,
-    async migrate(name: string, { group, resource }: Pick<ResourceType, 'group' | 'resource'>) {
+    migrate: async (name: string, { group, resource }: Pick<ResourceType, 'group' | 'resource'>) => {
       await client.create(StorageVersionMigration, {
         metadata: { name },
         spec: { resource: { group, resource } },
@@ -63,7 +63,7 @@ async function start(t: TestContext, prepare?: (fake: DiscoverableClient) => voi
       client.actions
         .filter((each) => each.verb === 'patch' && each.resource === resource)
         .map(({ name }) => name),
-    definition() {
+    definition: () => {
       const { storedVersions, conditions } = client.find(CustomResourceDefinition, DEFINITION)?.status ?? {};
       return [getCondition(conditions, 'StorageMigrating')?.reason, storedVersions];
     },

@@ -71,7 +71,9 @@ export function attachDetachController({ client, informers, events, clock }: Con
     });
     if (seen !== undefined) await updateVolumesAttached(seen);
     for (const { volume, node: other, pod } of plan.blocked) {
-      const why = `Volume is already exclusively attached to one node (${other}), waiting on detach before it can be attached to another node`;
+      const why =
+        `Volume is already exclusively attached to one node (${other}), ` +
+        'waiting on detach before it can be attached to another node';
       // ATTACH-1
       events.event(pod, 'Warning', 'FailedAttachVolume', `Waiting for detach for volume "${volume}" ${why}`);
     }
