@@ -39,11 +39,13 @@ api/helpers:
   NodeSelector: nodeSelectorTerms
   NodeSelectorRequirement: key
   NodeSelectorTerm: matchExpressions matchFields
+  PersistentVolumeClaimCondition: lastTransitionTime
   PersistentVolumeClaimSpec: accessModes resources selector storageClassName volumeAttributesClassName volumeMode
   PersistentVolumeSpec: accessModes capacity storageClassName volumeAttributesClassName
   PodSpec: nodeSelector overhead
   ResourcePool: generation
   ServicePort: targetPort
+  StatefulSetCondition: lastTransitionTime
   StorageClass: allowedTopologies
   Taint: effect key value
   Toleration: effect key operator value
@@ -388,7 +390,7 @@ controller-manager/shared:
 
 controller-manager/stateful-set:
   RollingUpdateStatefulSetStrategy: maxUnavailable partition
-  StatefulSetCondition: lastTransitionTime message reason status type
+  StatefulSetCondition: message reason status type
   StatefulSetOrdinals: start
   StatefulSetPersistentVolumeClaimRetentionPolicy: whenDeleted whenScaled
   StatefulSetSpec: minReadySeconds ordinals persistentVolumeClaimRetentionPolicy podManagementPolicy replicas selector serviceName
@@ -405,7 +407,7 @@ controller-manager/ttl-after-finished:
 
 controller-manager/volume-protection:
   ModifyVolumeStatus: targetVolumeAttributesClassName
-  PersistentVolumeClaimCondition: lastTransitionTime message reason status
+  PersistentVolumeClaimCondition: message reason status
   PersistentVolumeClaimStatus: modifyVolumeStatus
 
 dns:
