@@ -120,7 +120,8 @@ function* validateAllocatedName(name: string, container: Container, { status }: 
   );
   if (claims?.includes(name) || ownValue(resources?.requests, name) !== undefined) return;
   const what = name.startsWith('claim:')
-    ? "claims as 'claim:<claimName>/<requestName>' when container.resources.claims[*].request is set or 'claim:<claimName>' when it is empty"
+    ? "claims as 'claim:<claimName>/<requestName>' when container.resources.claims[*].request is set " +
+      "or 'claim:<claimName>' when it is empty"
     : 'requests';
   yield invalid(path, name, `must match one of the container's resource ${what}`);
 }
