@@ -10,7 +10,10 @@ import { reserveEngine, startEngine } from '../support/engine.ts';
 import { ownName } from '../support/lab.ts';
 import { pack, runIn } from '../support/package.ts';
 
-const MANAGERS = { pnpm: 'pnpm', yarn1: 'yarn@1', yarn4: '@yarnpkg/cli-dist@4' };
+const MANAGERS = { pnpm: 'pnpm@latest', yarn1: 'yarn@1', yarn4: '@yarnpkg/cli-dist@4' };
+const LIBRARY_USER = `import { createLab } from 'kubelab';
+await using lab = await createLab({ light: true });
+console.log((await lab.status()).driver);`;
 const LOCAL = 'node_modules/.bin/kubelab';
 
 /** Shell commands, in which `$0` is the archive. `package.e2e.test.ts` covers a project that uses npm. */
@@ -26,7 +29,7 @@ const INSTALLATIONS = [
     driver: 'hollow',
   },
   // This version uses Plug'n'Play, and has no global installations.
-  { install: 'yarn4 add "kubelab@$0"', command: 'yarn4 kubelab', driver: 'hollow' },
+  { install: 'yarn4 add "kubelab@$0"', command: '"$(yarn4 bin kubelab)"', driver: 'hollow' },
 ] as const;
 
 const machine = await tryNode();
@@ -64,5 +67,9 @@ suite('package managers', () => {
       await kubelab('up', `--driver=${driver} --nodes=1 --etcd=1 --apiservers=1 --timings=kubernetes`);
       await kubelab('demo');
       assert.match(await kubelab('kubectl', 'get pods -n kubelab-demo'), /front-\S+ +1\/1 +Running/);
+
+      if (!install.startsWith('yarn4')) return;
+      await writeFile(join(folder, 'lab.mjs'), LIBRARY_USER);
+      assert.equal(await shell('yarn4 node lab.mjs'), 'hollow\n');
     });
 });
