@@ -101,10 +101,9 @@ export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])
     ['api.ts', 'full-disk', 'migrate-files.ts', 'operate.ts', 'publisher'],
     ['saves'],
     ['backups', 'running-lab.ts'],
-    ['in-container'],
     // Finding a lab
     ['compose'],
-    ['open.ts'],
+    ['in-container', 'open.ts'],
     ['proxy', 'testing'],
     ['entries', 'index.ts'],
   ],

@@ -16,7 +16,7 @@ import { composePlan } from '../../packages/lab/src/compose/plan.ts';
 import { canListen } from '../../packages/lab/src/folder/allocate.ts';
 import { ageCertificates } from '../support/age-certificates.ts';
 import { addCompanyFiles, writeFreshClone } from '../support/clone.ts';
-import { checkControl } from '../support/control.ts';
+import { checkAgreement, checkControl } from '../support/control.ts';
 import { engineMiscounted, reserveEngine, startEngine } from '../support/engine.ts';
 import { removeProjectIfKilled } from '../support/if-killed.ts';
 import { checkHostNames, checkHostNamesOutsidePods } from '../support/host-server.ts';
@@ -314,6 +314,9 @@ suite('docker-compose.yml', { skip: await unavailable(), timeout: 1_500_000 }, (
     await kubelab('load', 'web.tar', '--as', 'loaded:1');
     assert.match(await kubelab('docker', 'node-1', '--', 'images'), /loaded/);
   });
+
+  test('the commands and the dashboard agree on faults, and undo each other', () =>
+    checkAgreement(kubelab, 'scheduler-2'));
 
   test('the CLI and the dashboard restore a saved state with its volume data, and a full etcd is rebuilt', () =>
     checkReset({ kubelab, kubectl }, folder));

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { after, before, suite, test } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { findProgram } from '../../packages/lab/src/entries/processes.ts';
+import { visitPage } from '../support/control.ts';
 import { reserveEngine, startEngine } from '../support/engine.ts';
 import { installedKubectls, TestLab } from '../support/lab.ts';
 import { expectWarnings, FAILING_PODS } from '../support/logged-errors.ts';
@@ -53,6 +54,16 @@ suite('a static-pod control plane on the docker driver', {
     await eventually('it is down', async () => (await stateOf('scheduler-1')) === 'down', 60_000);
     await lab.ok(['start', 'scheduler-1']);
     await eventually('it runs', async () => (await stateOf('scheduler-1')) === 'running', 60_000);
+  });
+
+  test('the dashboard kills a static pod as the command does, and starts it again', async () => {
+    const { click } = await visitPage((await lab.ok(['open', '--no-browser'])).trim());
+    await click('members/scheduler-1/kill');
+    assert.equal(await stateOf('scheduler-1'), 'down');
+    assert.doesNotMatch(await lab.ok(['status']), /manifest|crash/i);
+    await click('members/scheduler-1/start');
+    await eventually('it runs', async () => (await stateOf('scheduler-1')) === 'running', 60_000);
+    await click('saves/by-page');
   });
 
   const onNode = (script: string) => lab.ok(['shell', 'node-1', '--', 'sh', '-ec', script]);

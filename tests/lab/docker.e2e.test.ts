@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { after, before, suite, type TestContext } from 'node:test';
 import { eventually } from '@kubelab/component-base/testing';
 import { watchGracefulStop } from '../support/graceful-stop.ts';
-import { checkControl } from '../support/control.ts';
+import { checkAgreement, checkControl } from '../support/control.ts';
 import { engineMiscounted, reserveEngine, startEngine } from '../support/engine.ts';
 import { checkKubectlOfImage } from '../support/kubectl-command.ts';
 import { execute, installedKubectls, must, NOT_READY_MS_MAX, TestLab } from '../support/lab.ts';
@@ -198,6 +198,10 @@ suite('a lab with the docker driver', { skip: await unavailable(), timeout: 1_20
       );
     assert.ok(recording.faults.some(({ members }) => members.includes('controller-manager-1')));
   });
+
+  test('the commands and the dashboard agree on faults, and undo each other', () =>
+    checkAgreement((...words) => lab.ok(words), 'scheduler-1'));
+
   test('the CLI and the dashboard restore a saved state with its volume data, and a full etcd is rebuilt', () =>
     checkReset(
       { kubelab: (...words) => lab.ok(words), kubectl: (...words) => lab.kubectlOk(words) },

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { eventually } from '@kubelab/component-base/testing';
 import type { Pod } from './objects.ts';
 import { TEST_IMAGE } from './test-image.ts';
-import { visitPage } from './control.ts';
+import { agreedState, visitPage } from './control.ts';
 
 /**
  * Functions that run a command against the lab. Each returns the command's output, or throws if the command
@@ -22,14 +22,7 @@ export interface Commands {
 export async function checkReset({ kubelab, kubectl }: Commands, scratch: string): Promise<void> {
   assert.match(await kubelab('saves'), /^first-ready /m);
   const address = (await kubelab('open', '--no-browser')).trim();
-  const { headers } = await visitPage(address);
-  const click = async (path: string) => {
-    const response = await fetch(new URL(`/control/v1/${path}`, address), {
-      method: 'POST',
-      headers,
-    });
-    assert.equal(response.status, 200, await response.text());
-  };
+  const { read, click } = await visitPage(address);
   const pods = async () => {
     const { items } = JSON.parse(await kubectl('get', 'pods', '-o', 'json')) as { items: Pod[] };
     return items.map(({ metadata, status }) => `${metadata.name} ${metadata.uid} ${status.phase}`);
@@ -76,13 +69,18 @@ export async function checkReset({ kubelab, kubectl }: Commands, scratch: string
   await inPod('echo two >/standard/file; rm /shared/file; touch /standard/later');
   await kubectl('run', 'later', `--image=${TEST_IMAGE}`, '--overrides={"spec": {"nodeName": "node-1"}}');
   await kubectl('wait', '--for=condition=Ready', '--timeout=100s', 'pod/later');
-  await kubelab('pause', 'scheduler-1');
+  await click('members/scheduler-1/pause');
+  assert.equal(await agreedState(kubelab, read, 'scheduler-1'), 'paused');
   assert.match(await kubelab('reset', 'by-page'), /2 volumes differed, 1 pod recreated/);
   assert.deepEqual(await pods(), saved);
   assert.equal(await inPod('cat /standard/* /shared/*; stat -c %u:%g /shared/file'), 'one\none\n7:8\n');
   assert.doesNotMatch(await kubelab('docker', 'node-1', '--', 'ps', '--all'), /later/);
 
+  await kubelab('kill', 'scheduler-1');
+  await kubelab('cut', 'controller-manager-1');
   await click(`back/${revision}`);
+  for (const member of ['scheduler-1', 'controller-manager-1'])
+    assert.equal(await agreedState(kubelab, read, member), 'running');
   assert.deepEqual(await pods(), before);
   await kubelab('reset', 'before-reset');
   assert.equal(await inPod('cat /standard/* /shared/*'), 'one\none\n');

@@ -12,5 +12,5 @@ export { readMigrated } from './folder/migrate.ts';
 export { migrateFiles } from './migrate-files.ts';
 export * from './open.ts';
 export { inTurns, isOperation, markDown, operate, type Operation, OPERATIONS, setDown } from './operate.ts';
-export type { MemberLog, RunningLab, RunningMember, ShownMember, StoreAccess, Usage } from './running-lab.ts';
+export type { LabAccess, MemberLog, RunningMember, ShownMember, StoreAccess, Usage } from './running-lab.ts';
 export { manifestFile, manifestName } from './core/control-plane-pods.ts';

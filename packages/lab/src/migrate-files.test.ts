@@ -6,6 +6,7 @@ import { test } from 'node:test';
 import { hostedBy } from './core/control-plane-pods.ts';
 import { digestOf, nodeConfigFolder, placePodFiles } from './drivers/static-pods.ts';
 import { LabFolder } from './folder/folder.ts';
+import { readSharedPlan } from './folder/shared-state.ts';
 import { migrateFiles } from './migrate-files.ts';
 import { MIGRATIONS } from './migrations/index.ts';
 import { testPlan } from './testing/plans.ts';
@@ -62,6 +63,16 @@ for (const driver of ['docker', 'netns'] as const)
       assert.equal(told.mock.callCount(), 1);
     }
   });
+
+test('a stopped static pod of an earlier release stays marked, and the control service gets the plan', async () => {
+  await using home = await mkdtempDisposable(join(tmpdir(), 'kubelab-migrate-'));
+  const lab = await oldLab(home.path, 'docker');
+  await write(join(lab.folder.config('scheduler-1'), 'stopped'), '');
+
+  await migrateFiles(lab);
+  assert.equal(await readFile(lab.folder.stopMark('scheduler-1'), 'utf8'), '');
+  assert.deepEqual((await readSharedPlan(lab.folder.images))?.members, lab.plan.members);
+});
 
 test('the empty mount points that a netns node left on the host are removed', async () => {
   await using home = await mkdtempDisposable(join(tmpdir(), 'kubelab-migrate-'));

@@ -42,7 +42,7 @@ export async function setDown(
 ): Promise<void> {
   // Record nothing for a Compose lab, because the container engine remembers which containers are stopped.
   // Also, if the lab's folder had a state file, `kubelab down` would remove the folder.
-  if (!describeLab(lab.plan).managesMembers) return;
+  if (describeLab(lab.plan).composeProject !== undefined) return;
   await lab.folder.update((state) => ({ ...state, down: [...new Set(change(state.down))] }));
 }
 

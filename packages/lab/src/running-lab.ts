@@ -1,34 +1,21 @@
+/** The types with which the control service describes a running lab. */
 import type { MemberKind, MemberPlan } from './core/plan.ts';
-import type { MemberState } from './drivers/driver.ts';
-import type { Operation } from './fault-log.ts';
+import type { MemberState, OpenLab } from './drivers/driver.ts';
 import type { TlsFiles } from './request.ts';
-import type { Site } from './saves/site.ts';
 import type { Readable } from 'node:stream';
 
-/**
- * The interface through which the control service accesses a running lab. The supervisor's implementation
- * uses the lab's plan and driver. The image server has no plan, so its implementation uses the labels of the
- * lab's containers.
- */
-export interface RunningLab {
+/** How the control service reaches a lab. This differs between the supervisor and the image server. */
+export interface LabAccess {
   /** The lab's images folder, which also holds its saves and its fault log. */
   readonly images: string;
-  status(): Promise<{
-    readonly name: string;
-    readonly driver: string;
-    readonly members: readonly RunningMember[];
-  }>;
-  /** Applies an operation to a member. Throws a user-facing error if the operation is not possible. */
-  operate(member: string, operation: Operation): Promise<void>;
-  etcdAccess(): Promise<StoreAccess>;
-  /** Throws a user-facing error if this lab's etcd members provide no way to read their Raft logs. */
-  requireRaftLog?(): Promise<void>;
+  /** Reads the plan again on each call, because commands can change it. */
+  open(): Promise<OpenLab>;
+  etcd(lab: OpenLab): Promise<StoreAccess>;
   /** Returns each member's log. If members share a log, `component` identifies the member's lines. */
-  logs(): Promise<
-    readonly (ShownMember & { readonly log: MemberLog; readonly component?: string | undefined })[]
-  >;
-  usage(): Promise<readonly Usage[]>;
-  site(): Promise<Site>;
+  logs(
+    lab: OpenLab,
+  ): readonly (ShownMember & { readonly log: MemberLog; readonly component?: string | undefined })[];
+  usage(lab: OpenLab): Promise<readonly Usage[]>;
 }
 
 export interface RunningMember {

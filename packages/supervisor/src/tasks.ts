@@ -7,7 +7,14 @@ import { join } from 'node:path';
 import { ApiClient, readTlsFiles } from '@kubelab/lab/api';
 import { recordedMarks } from '@kubelab/lab/folder';
 import { applyLinks, keepForwarding, keepHostRoutes } from '@kubelab/lab/netns';
-import { describeLab, fromHost, type LabPlan, type MemberPlan, membersOf } from '@kubelab/lab/plan';
+import {
+  describeLab,
+  fromHost,
+  type LabPlan,
+  memberCommand,
+  type MemberPlan,
+  membersOf,
+} from '@kubelab/lab/plan';
 import { rotateLogs } from '@kubelab/lab/processes';
 import type { StopTask } from './background-task.ts';
 import { MemberPods } from './cluster/member-pods.ts';
@@ -28,7 +35,7 @@ export async function serveDashboard({ folder, clock }: KeptMembers): Promise<St
   if (port === undefined) return undefined;
   const pki = join(folder.path, 'pki');
   const tls = await readTlsFiles(`${pki}/ca.crt`, `${pki}/control.crt`, `${pki}/control.key`);
-  const server = await listenForControl(labControl(supervisedLab(folder, clock)), tls, port);
+  const server = await listenForControl(labControl(supervisedLab(folder, clock), clock), tls, port);
   return () => server.close().closeAllConnections();
 }
 
@@ -51,7 +58,13 @@ export async function showMembers({ folder, manager, clock, log }: KeptMembers):
       const plan = (await folder.read())?.plan;
       const server = apiOf(plan);
       if (plan === undefined || server === undefined) return undefined;
-      known = { stamp, server, wanted: memberPods(plan, (member) => folder.config(member)) };
+      known = {
+        stamp,
+        server,
+        wanted: memberPods(plan, (member) =>
+          memberCommand(plan, member, { config: folder.config(member.name), data: `data/${member.name}` }),
+        ),
+      };
     }
     return { server: known.server, wanted: known.wanted, processes: manager.list() };
   };

@@ -113,7 +113,7 @@ export async function removeNode(labName: string, wanted: string, options: Remov
       .delete(Pod, refOf(pod), { gracePeriodSeconds: 0, preconditions: { uid: pod.metadata.uid } })
       .catch(harmless('the pod garbage collector deletes it a minute later'));
 
-  // The plan of a Compose lab is derived from its containers.
+  // The plan of a Compose lab follows its containers.
   if (describeLab(lab.plan).managesMembers) await removeFromPlan(lab, node.name);
   process.stdout.write(`${node.name} removed\n`);
 }

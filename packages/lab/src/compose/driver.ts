@@ -1,12 +1,11 @@
 import { dirname } from 'node:path';
-import { UsageError } from '@kubelab/component-base';
-import { composeCommand } from '../core/compose-command.ts';
 import type { MemberPlan } from '../core/plan.ts';
+import { COMPOSE_PUBLISHER } from '../core/publishing.ts';
 import { containerName } from '../drivers/docker/containers.ts';
 import { DockerDriver } from '../drivers/docker/driver.ts';
 import { docker } from '../drivers/docker/engine.ts';
 import { KEPT_FOLDERS, keptVolumeName } from '../drivers/docker/kept-folders.ts';
-import { COMPOSE_LABELS, publisherContainers } from '../drivers/docker/objects.ts';
+import { COMPOSE_LABELS } from '../drivers/docker/objects.ts';
 import type { DriverLab } from '../drivers/driver.ts';
 import { changeEnvFile, withProfiles } from './env-file.ts';
 
@@ -19,21 +18,8 @@ export class ComposeDriver extends DockerDriver {
     return Promise.resolve();
   }
 
-  protected override async startContainers(lab: DriverLab, members: readonly MemberPlan[]): Promise<void> {
-    const states = await this.status(lab);
-    const missing = members.find(({ name }) => !states.has(name));
-    if (missing !== undefined)
-      throw new UsageError(
-        `${missing.name} has no container`,
-        `run "${composeCommand(lab.plan.compose)} up -d" to create it`,
-      );
-    const verbs: Readonly<Record<string, string>> = { down: 'start', paused: 'unpause' };
-    await Promise.all(
-      members.map(async (member) => {
-        const verb = verbs[states.get(member.name)?.state ?? ''];
-        if (verb !== undefined) await docker(verb, containerName(lab.plan, member));
-      }),
-    );
+  override async start(lab: DriverLab, members: readonly MemberPlan[]): Promise<void> {
+    await super.start(lab, members);
     await switchPublisher('start', lab);
   }
 
@@ -55,8 +41,13 @@ export class ComposeDriver extends DockerDriver {
   }
 }
 
+/** Compose labs from before 0.7.0 have no publisher. */
 async function switchPublisher(verb: 'start' | 'stop', { plan }: DriverLab): Promise<void> {
-  const filter = ['--filter', `label=${COMPOSE_LABELS.project}=${plan.compose?.project}`];
-  const ids = await publisherContainers(filter, '--all');
+  const labels = [
+    `${COMPOSE_LABELS.project}=${plan.compose?.project}`,
+    `${COMPOSE_LABELS.service}=${COMPOSE_PUBLISHER}`,
+  ];
+  const found = await docker('ps', '--all', '--quiet', ...labels.map((label) => `--filter=label=${label}`));
+  const ids = found.split('\n').filter(Boolean);
   if (ids.length > 0) await docker(verb, ...ids);
 }

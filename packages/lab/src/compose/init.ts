@@ -9,17 +9,17 @@ import { COMPOSE_PORTS_FILE } from '../core/publishing.ts';
 import { IP_FAMILIES } from '../core/up-settings.ts';
 import { CONTAINER_PATHS } from '../drivers/docker/containers.ts';
 import { askEngine } from '../drivers/docker/engine-api.ts';
+import { findOwnContainer, type OwnContainer } from '../drivers/docker/own-container.ts';
 import { engineSettings } from '../folder/node-files.ts';
 import { giveToOwnerOf } from '../folder/owners.ts';
 import { labPkiPlan } from '../folder/pki.ts';
-import { findOwnLab } from '../in-container/list.ts';
 import { SaveFolder } from '../saves/save-folder.ts';
 import { changeEnvFile, withProfiles } from './env-file.ts';
 import { keepNetwork } from './keep-network.ts';
-import { containersOfOwnProject, portMappingsOf, serviceOf } from './open.ts';
 import { composePlan, EXTRA_NODES } from './plan.ts';
 import { renewCertificates } from './renew-certificates.ts';
 import { type EngineKind, nodePortNotice, refusalOfEngine } from './require-engine.ts';
+import { inspectServices, listServices, portMappingsOf, serviceOf, storedPlan } from './stored-plan.ts';
 
 const initFlags = {
   folder: {
@@ -70,11 +70,12 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
       }
     };
 
+    const own = await findOwnContainer().catch((err: unknown) =>
+      log.warn('could not identify the Compose project', { err }),
+    );
+    const isNew = !pathExists(join(flags.folder, 'pki/admin.crt'));
     if (project !== undefined) {
-      const own = await findOwnLab().catch((err: unknown) =>
-        log.warn('could not identify the Compose project', { err }),
-      );
-      const place = { project, folder: flags.folder, name: own?.lab, hostPath: own?.composeFolder };
+      const place = { project, folder: flags.folder, name: own?.project, hostPath: own?.projectFolder };
       const problem = await keepNetwork(place, { family, mtu: env['KUBELAB_MTU'] }, log);
       if (problem !== undefined) {
         await giveToUser();
@@ -82,8 +83,7 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
       }
     }
     const plan = composePlan(flags['api-port'], family, EXTRA_NODES);
-    if (!pathExists(join(flags.folder, 'pki/admin.crt')))
-      await new SaveFolder(join(flags.folder, 'images')).setFirstDue(true);
+    if (isNew) await new SaveFolder(join(flags.folder, 'images')).setFirstDue(true);
     await renewCertificates(flags.folder, labPkiPlan(plan), { clock, log });
     const info = await askEngine<EngineRegistryInfo & EngineKind>('/info').catch((err: unknown) =>
       log.warn("could not read the engine's registry settings", { err }),
@@ -98,8 +98,8 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
     // Docker would create these folders as root.
     for (const name of ['images', 'image-cache']) await mkdir(join(flags.folder, name), { recursive: true });
 
-    if (project !== undefined)
-      await recordContainers(project, flags.folder).catch((err: unknown) =>
+    if (project !== undefined && own !== undefined)
+      await recordContainers(own, project, flags.folder).catch((err: unknown) =>
         log.warn("could not record the project's nodes and ports", { err }),
       );
     await giveToUser();
@@ -109,11 +109,16 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
 };
 
 /**
- * Records the ports and the extra nodes of the project. Compose creates all containers before it starts the
- * first one.
+ * Records the plan, the ports and the extra nodes of the project. Compose creates all containers before it
+ * starts the first one.
  */
-async function recordContainers(project: string, folder: string): Promise<void> {
-  const containers = await containersOfOwnProject();
+async function recordContainers(own: OwnContainer, project: string, folder: string): Promise<void> {
+  const services = await listServices(own.filter);
+  const [containers] = await Promise.all([
+    inspectServices(services),
+    storedPlan(join(folder, 'images'), services),
+  ]);
+
   const ports = JSON.stringify(portMappingsOf(containers));
   await replaceFile(join(folder, 'members/images-1', COMPOSE_PORTS_FILE), ports);
 

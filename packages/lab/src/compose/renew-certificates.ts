@@ -1,8 +1,9 @@
 import type { Clock, Logger } from '@kubelab/component-base';
 import type { PkiPlan } from '@kubelab/pki';
+import { COMPOSE_PUBLISHER } from '../core/publishing.ts';
 import { docker } from '../drivers/docker/engine.ts';
-import { publisherContainers } from '../drivers/docker/objects.ts';
-import { findOwnLab, listContainers } from '../in-container/list.ts';
+import { findOwnContainer } from '../drivers/docker/own-container.ts';
+import { inspectServices, listServices, serviceOf } from './stored-plan.ts';
 
 /**
  * Creates the Compose lab's missing certificates, and renews those that expire soon. Members read their
@@ -17,20 +18,21 @@ export async function renewCertificates(
   const { leavesMs } = await completeLabPki(folder, plan, clock.now());
   if (leavesMs - clock.now() >= RENEW_BEFORE_MS) return;
 
-  const ids = await findOwnLab()
-    .then(async (lab) => [
-      ...(await listContainers(lab)).filter(({ state }) => state !== 'down').map(({ id }) => id),
-      ...(await publisherContainers(lab.filter)),
-    ])
+  const users = [COMPOSE_PUBLISHER, ...plan.members.map(({ name }) => name)];
+  const containers = await findOwnContainer()
+    .then(({ filter }) => listServices(filter))
+    .then(inspectServices)
     .catch((err: unknown) => {
       log.warn('could not list the containers; if the lab is running, run "docker compose restart"', { err });
       return [];
     });
-  const running = new Set(ids);
+  const running = containers
+    .filter((each) => each.State.Running && users.includes(serviceOf(each)))
+    .map(({ Id }) => Id);
 
-  if (running.size > 0) await docker('stop', ...running);
+  if (running.length > 0) await docker('stop', ...running);
   await ensureLabPki(folder, plan, clock.now());
   // Docker starts containers one by one. On a busy machine, a single command for all of them can time out.
   for (const id of running) await docker('start', id);
-  log.info('certificates renewed', { restartedContainers: running.size });
+  log.info('certificates renewed', { restartedContainers: running.length });
 }

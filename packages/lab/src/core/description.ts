@@ -194,8 +194,8 @@ export interface LabDescription extends DriverCapabilities, PresetCapabilities, 
    */
   readonly hasSystemd: boolean;
   /**
-   * True if kubelab itself stores the plan and creates and removes the members, their network and their
-   * files. False if Compose does this.
+   * True if this process can create and remove the members, their network and their files. False if Compose
+   * does this, and in the image server's container. Only existing containers can then be operated.
    */
   readonly managesMembers: boolean;
   /** What `composeCommand` needs to address the lab, if Compose manages it. */
@@ -258,7 +258,7 @@ function resolve(plan: LabPlan): LabDescription {
   const members = plan.members.map((member) => describeMember(plan, member));
   const isOwn = (part: Part) => !isUpstream(plan, part);
   const hasControlPlane = plan.joined === undefined;
-  const managesMembers = plan.compose === undefined;
+  const managesMembers = plan.compose === undefined && plan.isInContainer !== true;
   const canReadEtcdFiles = plan.store === undefined && isOwn('etcd');
   const etcd = members.filter(({ kind }) => kind === 'etcd');
   return {
@@ -267,7 +267,7 @@ function resolve(plan: LabPlan): LabDescription {
     members,
     gaps: plan.gaps ?? [],
     cluster: plan.joined?.lab ?? plan.name,
-    label: managesMembers ? plan.driver : 'compose',
+    label: plan.compose === undefined ? plan.driver : 'compose',
     runtime: driver.hasContainers ? plan.runtime : 'hollow',
     hasCri: driver.hasContainers && plan.runtime !== 'docker',
     hasBuiltInCni: driver.hasPodNetwork && plan.cni !== 'none',

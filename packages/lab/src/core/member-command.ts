@@ -2,7 +2,7 @@ import { ipFamilyOf, splitList } from '@kubelab/component-base/ip';
 import { hasKubeadmObjects } from './addon-pods.ts';
 import { hasAddon } from './built-in-addons.ts';
 import { extraArgsOf } from './component-files.ts';
-import { fixedPodCidr, hostedBy, nominalHosts } from './control-plane-pods.ts';
+import { fixedPodCidr, hostedBy } from './control-plane-pods.ts';
 import { describeLab, describeMember } from './description.ts';
 import { hasIpv6, memberAddresses, memberIpv6, nodeIps } from './ip-family.ts';
 import { hasKindObjects } from './kind-addons.ts';
@@ -372,7 +372,6 @@ function imagesFlags(plan: LabPlan, member: MemberPlan, paths: MemberPaths): str
     'registry-listen': registryAddresses(plan, member),
     ...metricsPort(plan, member),
     'member-pods-server': hasSupervisor ? undefined : `https://${inside(balancer, 'rest')}`,
-    'member-pods-nodes': hasSupervisor ? undefined : nominalHosts(plan).join(',') || undefined,
     'host-routes': hasSupervisor ? undefined : hostRoutes(plan),
     tunnel: !hasSupervisor && member.published.https !== undefined ? true : undefined,
   });

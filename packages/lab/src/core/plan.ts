@@ -86,11 +86,10 @@ export interface LabPlan extends LabBasics, PartChoices, AddonPods {
   readonly init?: 'systemd' | undefined;
   /** Set if this plan describes a single node that has joined another lab. Identifies that lab. */
   readonly joined?: JoinedLab | undefined;
-  /**
-   * Set for a lab that `docker compose up` created. Its plan is derived from the engine for each command, and
-   * is never stored.
-   */
+  /** Set for a lab that `docker compose up` created. */
   readonly compose?: ComposeProject | undefined;
+  /** Set if the plan was read inside the image server's container, which cannot see the lab's folder. */
+  readonly isInContainer?: true | undefined;
   readonly members: readonly MemberPlan[];
 }
 
@@ -103,6 +102,8 @@ export interface ComposeProject {
   readonly mtu?: number | undefined;
   /** The container name of each member. */
   readonly containers: Readonly<Record<string, string>>;
+  /** A hash of the containers that the project had when the plan was stored. */
+  readonly stamp?: string | undefined;
 }
 
 /** An address on which the load balancer accepts API connections, including from other machines. */

@@ -85,7 +85,7 @@ export async function placePodFiles(
   // Make the manifest world-readable, so that the host's user can still read it after root has edited it on
   // the node. Editors preserve the mode.
   await place(`${MANIFESTS}/${name}`, manifest, 0o644);
-  await rm(node.stopMark, { force: true });
+  await rm(lab.folder.stopMark(member.name), { force: true });
 }
 
 async function generatedDigests(record: string): Promise<string[]> {
@@ -114,9 +114,22 @@ export function digestOf(text: string): string {
 export async function moveManifestAway(lab: DriverLab, member: MemberPlan, onNode?: OnNode): Promise<void> {
   const name = manifestFile(lab.plan, member);
   const node = new NodeConfig(lab, member, onNode);
-  await mkdir(dirname(node.stopMark), { recursive: true });
-  await writeFile(node.stopMark, '');
+  const mark = lab.folder.stopMark(member.name);
+  await mkdir(dirname(mark), { recursive: true });
+  await writeFile(mark, '');
   await node.move(`${MANIFESTS}/${name}`, name);
+}
+
+/** Undoes `moveManifestAway` on a running node. Unlike `placePodFiles`, it cannot recreate missing files. */
+export async function moveManifestBack(lab: DriverLab, member: MemberPlan, onNode: OnNode): Promise<void> {
+  const script = `cd /etc/kubernetes && { [ -e "${MANIFESTS}/$0" ] || mv "$0" ${MANIFESTS}/; }`;
+  await run(onNode(['sh', '-c', script, manifestFile(lab.plan, member)])).catch((cause: unknown) => {
+    throw new Error(
+      `cannot restore the manifest of ${member.name}: run "kubelab start ${member.name} --name ${lab.plan.name}"`,
+      { cause },
+    );
+  });
+  await rm(lab.folder.stopMark(member.name), { force: true });
 }
 
 /**
@@ -128,7 +141,7 @@ export async function withoutManifests(lab: DriverLab): Promise<MemberPlan[]> {
   for (const member of lab.plan.members.filter(({ host }) => host !== undefined)) {
     const node = new NodeConfig(lab, member, undefined);
     const file = `${MANIFESTS}/${manifestFile(lab.plan, member)}`;
-    if (!pathExists(node.stopMark) && (await node.isRemoved(file))) found.push(member);
+    if (!pathExists(lab.folder.stopMark(member.name)) && (await node.isRemoved(file))) found.push(member);
   }
   return found;
 }
@@ -142,13 +155,10 @@ export class NodeConfig {
    * A folder for checksums and temporary files. It is outside `/etc/kubernetes`, but on the same file system.
    */
   readonly #privateFolder: string;
-  /** A marker file that shows that kubelab itself, and not the user, has moved the member's manifest away. */
-  readonly stopMark: string;
   readonly #folder: string;
   readonly #onNode: OnNode | undefined;
 
-  constructor(lab: DriverLab, { name, host = '' }: MemberPlan, onNode: OnNode | undefined) {
-    this.stopMark = join(lab.folder.config(name), 'stopped');
+  constructor(lab: DriverLab, { host = '' }: MemberPlan, onNode: OnNode | undefined) {
     this.#privateFolder = join(lab.folder.data(host), 'generated');
     this.#folder = nodeConfigFolder(lab, host);
     this.#onNode = onNode;

@@ -1,6 +1,7 @@
 /** The Docker engine, and the containers, network and image of a lab that runs on it. */
 export {
   containerName,
+  containerPaths,
   networkName,
 } from '../drivers/docker/containers.ts';
 export { engineGaps, threadedObstacle } from '../drivers/engine-gaps.ts';
@@ -27,5 +28,4 @@ export {
   requireOwnContainers,
 } from '../drivers/docker/shared-container.ts';
 export { ContainerLab } from '../in-container/container-lab.ts';
-export { shownMember } from '../in-container/list.ts';
 export { watchContainers } from '../in-container/watch.ts';

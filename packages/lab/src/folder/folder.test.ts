@@ -39,7 +39,10 @@ test('concurrent changes of the state are all kept, and an unfinished write does
   t.after(() => rm(home, { recursive: true }));
   const folder = new LabFolder('lab', home);
   await mkdir(folder.path);
-  await writeFile(join(folder.path, 'lab.json'), '{"version":1,"plan":{"members":[]},"down":[]}');
+  await writeFile(
+    join(folder.path, 'lab.json'),
+    '{"version":1,"plan":{"driver":"docker","members":[]},"down":[]}',
+  );
   const names = ['a', 'b', 'c'];
   await Promise.all(
     names.map((name) => folder.update((state) => ({ ...state, down: [...state.down, name] }))),

@@ -7,11 +7,13 @@ import { attempt, harmless, ifMissing, UsageError } from '@kubelab/component-bas
 import { makeFolder, replaceFile, syncFolder, targetOfDraft } from '@kubelab/component-base/durable-files';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { removeTree } from '@kubelab/component-base/remove-tree';
+import { describeDriver } from '../core/description.ts';
 import { COMPOSE_LAB, type LabPlan } from '../core/plan.ts';
 import type { StartedWith } from '../core/restarts.ts';
 import { hasCode } from '../files.ts';
 import { migratePlan, MIGRATIONS } from '../migrations/index.ts';
 import { takeBriefLock } from './locks.ts';
+import { readSharedDown, shareDown, sharePlan } from './shared-state.ts';
 
 const STATE_FILE = 'lab.json';
 const COPY_FILE = 'lab.copy.json';
@@ -118,6 +120,10 @@ export class LabFolder {
   cutFile(member: string): string {
     return join(this.path, 'members', `${member}.cut`);
   }
+  /** Returns the path of the file that shows that kubelab, and not the user, has stopped a static pod. */
+  stopMark(member: string): string {
+    return join(this.images, 'stopped', member);
+  }
   data(member: string): string {
     return join(this.path, 'data', member);
   }
@@ -187,7 +193,9 @@ export class LabFolder {
     const { version = 1, migrations = 0 } = state ?? attempt(() => JSON.parse(text) as Versions | null) ?? {};
     if (version > 1 || migrations > MIGRATIONS.length)
       throw new Error(`lab "${this.name}" is from a newer version of kubelab: update kubelab to use it`);
-    if (state !== undefined) return state;
+    if (state !== undefined)
+      return isShared(state) ? { ...state, down: (await readSharedDown(this.images)) ?? state.down } : state;
+
     const path = join(this.path, STATE_FILE);
     const advice = (await this.isLab())
       ? `To keep them, replace the file with its copy, ${COPY_FILE} in the same folder. ` +
@@ -229,6 +237,8 @@ export class LabFolder {
     const text = `${JSON.stringify(state, undefined, 2)}\n`;
     for (const file of [STATE_FILE, COPY_FILE])
       await replaceFile(join(this.path, file), text, { mode: 0o600 });
+    if (isShared(state))
+      await Promise.all([sharePlan(this.images, state.plan), shareDown(this.images, state.down)]);
   }
 
   async #readText(file: string): Promise<string | undefined> {
@@ -272,6 +282,11 @@ function isScrap(entry: string): boolean {
   // The temporary file of `writeUserFile` ends with a UUID.
   const target = targetOfDraft(entry).replace(/\.[\da-f-]{36}$/, '');
   return SCRAPS.includes(target) || (target !== entry && OWN_ENTRIES.includes(target));
+}
+
+/** Reports whether a control service in a container uses the state. A restore replaces the images folder. */
+function isShared({ plan, isRestoring }: LabState): boolean {
+  return describeDriver(plan.driver).needsEngine && isRestoring !== true;
 }
 
 interface Versions {

@@ -1,203 +1,118 @@
-import type { NodeMarks } from '../core/node-marks.ts';
-import { logFault, type Operation } from '../fault-log.ts';
-import { recordedMarks } from '../folder/node-files.ts';
-import { outputOf } from '../run.ts';
-import type { MemberLog, RunningLab, RunningMember, StoreAccess, Usage } from '../running-lab.ts';
-import type { Site } from '../saves/site.ts';
-import { refuseToCutPod } from '../drivers/static-pods.ts';
-import { CONTAINER_PATHS, HOSTED_PATHS } from '../drivers/docker/containers.ts';
-import { docker } from '../drivers/docker/engine.ts';
-import { LABELS } from '../drivers/docker/objects.ts';
-import {
-  cutContainer,
-  CutMarks,
-  operateContainer,
-  reconnectContainer,
-} from '../drivers/docker/operations.ts';
-import { refuseAlone } from '../drivers/docker/shared-container.ts';
-import { hostedProcesses, killHosted, moveManifest, signalHosted } from '../drivers/docker/static-pods.ts';
-import {
-  type Container,
-  findOwnLab,
-  kindOf,
-  listContainers,
-  type OwnContainer,
-  shownMember,
-} from './list.ts';
-
 /**
- * Gives the image server access to the container-based lab that it runs in. Only the image server can use the
- * container engine's socket. It does not have the lab's plan, so it identifies the lab by the labels on its
- * own container.
+ * Opens a lab from inside its image server's container, which is the only one that has the engine's socket.
+ * The lab has the same plan and driver as for a command, but of its folder only the images folder is visible.
  */
-export class ContainerLab implements RunningLab {
+import { ComposeDriver } from '../compose/driver.ts';
+import { listServices, storedPlan } from '../compose/stored-plan.ts';
+import { memberCommand } from '../core/member-command.ts';
+import { inside, type LabPlan, membersOf } from '../core/plan.ts';
+import { containerName, containerPaths } from '../drivers/docker/containers.ts';
+import { DockerDriver } from '../drivers/docker/driver.ts';
+import { docker } from '../drivers/docker/engine.ts';
+import { containersOf } from '../drivers/docker/member-containers.ts';
+import { findOwnContainer, type OwnContainer } from '../drivers/docker/own-container.ts';
+import type { OpenLab } from '../drivers/driver.ts';
+import { LabFolder, type LabState } from '../folder/folder.ts';
+import { readSharedDown, readSharedPlan, shareDown } from '../folder/shared-state.ts';
+import { outputOf, run } from '../run.ts';
+import type { LabAccess, MemberLog, StoreAccess, Usage } from '../running-lab.ts';
+
+export class ContainerLab implements LabAccess {
   readonly images: string;
-  readonly #cutMarks: CutMarks;
   #own: OwnContainer | undefined;
 
   constructor(images: string) {
     this.images = images;
-    this.#cutMarks = new CutMarks(images);
   }
 
   async own(): Promise<OwnContainer> {
-    return (this.#own ??= await findOwnLab());
+    return (this.#own ??= await findOwnContainer());
   }
 
-  async containers(): Promise<Container[]> {
-    return listContainers(await this.own());
-  }
+  async open(): Promise<OpenLab> {
+    const { project, filter } = await this.own();
+    const stored = await (project === undefined
+      ? readSharedPlan(this.images)
+      : storedPlan(this.images, await listServices(filter)));
+    if (stored === undefined) throw new Error('the lab has not stored its plan: run "kubelab start"');
 
-  /**
-   * Reports whether the lab was started by `kubelab up` rather than by Docker Compose. Only `kubelab up`
-   * labels the nodes and creates the first save.
-   */
-  async isSetUpByCommand(): Promise<boolean> {
-    return (await this.own()).memberLabel === LABELS.member;
-  }
-
-  /** Returns the labels and taints of each node. */
-  async nodeMarks(): Promise<Readonly<Record<string, NodeMarks>>> {
-    if (await this.isSetUpByCommand()) return recordedMarks(this.images);
-    const nodes = (await this.containers()).filter(({ kind }) => kind === 'node');
-    return Object.fromEntries(nodes.map(({ member }) => [member, {}]));
-  }
-
-  async status() {
-    const { lab } = await this.own();
-    const [containers, cut] = await Promise.all([this.containers(), this.#cutMarks.list()]);
-    const members = containers.map(
-      ({ member, kind, state, pid, command }): RunningMember => ({
-        name: member,
-        kind,
-        state,
-        pid: pid === 0 ? undefined : pid,
-        isLeader: command.includes('--leader-elect=false') || undefined,
-        isCut: cut.has(member),
-        runsControl: kind === 'images' || undefined,
-      }),
-    );
-    members.push(...(await Promise.all(containers.map(staticPodsOf))).flat());
-    // Sort by name, because the engine lists containers by age, which is arbitrary for containers that start
-    // together.
-    members.sort((a, b) => a.name.localeCompare(b.name, 'en', { numeric: true }));
-    return { name: lab, driver: 'docker', members };
-  }
-
-  async operate(member: string, operation: Operation): Promise<void> {
-    const containers = await this.containers();
-    const logged = (work: () => Promise<void>) => logFault(this.images, operation, [{ name: member }], work);
-    const node = containers.find(({ hosted }) => hosted.includes(member));
-    if (node !== undefined) return logged(() => operateStaticPod(node, member, operation));
-    const container = containers.find((each) => each.member === member);
-    if (container === undefined) throw new Error(`no member "${member}" in this lab`);
-    if (container.isShared === true) refuseAlone(member);
-    const { id, kind, state } = container;
-    // A disconnected container has no network, so the network's name is taken from the other containers.
-    const network = [container, ...containers].flatMap(({ networks }) => networks)[0] ?? '';
-    await logged(async () => {
-      if (operation === 'cut') await cutContainer(id, { kind }, network);
-      else if (operation === 'reconnect') await reconnectContainer(id, { kind, name: member }, network);
-      else if (operation === 'start') await docker(state === 'paused' ? 'unpause' : 'start', id);
-      else await operateContainer(container, operation);
-    });
-    if (operation === 'cut' || operation === 'reconnect')
-      await this.#cutMarks.set(member, operation === 'cut');
-    // Reapply the firewall rules of a partitioned node, because it loses them when it restarts.
-    if (operation === 'start' && kind === 'node' && (await this.#cutMarks.list()).has(member))
-      await cutContainer(id, { kind }, network);
+    const plan = { ...stored, isInContainer: true } as const;
+    const folder = new MountedFolder(plan, this.images);
+    const driver = project === undefined ? new DockerDriver() : new ComposeDriver();
+    return { folder, plan, state: await folder.read(), driver };
   }
 
   /**
-   * Returns the settings for connecting to etcd, with the certificate of a running etcd member. The
-   * certificate is read from that member's container. No separate copy is needed, because anyone with access
-   * to the engine's socket can read it there.
+   * Reads the certificate of a running etcd member from its container. No separate copy is needed, because
+   * anyone with access to the engine's socket can read it there.
    */
-  async etcdAccess(): Promise<StoreAccess> {
-    const stores = (await this.containers()).flatMap(({ id, state, member, hosted, isShared }) =>
-      [member, ...hosted]
-        .filter((name) => kindOf(name) === 'etcd')
-        .map((name) => ({
-          name,
-          id,
-          state,
-          config: name === member && isShared !== true ? CONTAINER_PATHS.config : HOSTED_PATHS.config(name),
-        })),
-    );
-    const source = stores.find(({ state }) => state === 'running');
+  async etcd(lab: OpenLab): Promise<StoreAccess> {
+    const { plan, driver } = lab;
+    const members = membersOf(plan, 'etcd');
+    const containers = await containersOf(plan);
+    const source = members.find(({ name, host }) => containers.get(host ?? name)?.state === 'running');
     if (source === undefined) throw new Error('no etcd member is running');
-    const read = (file: string) => docker('exec', source.id, 'cat', `${source.config}/pki/${file}`);
+
+    const pki = `${driver.pathsOf(lab, source).config}/pki`;
+    const read = async (file: string) =>
+      run(await driver.shellCommand(lab, source, ['cat', `${pki}/${file}`]), '');
     const [ca, cert, key] = await Promise.all([read('ca.crt'), read('server.crt'), read('server.key')]);
-    const urls = new Map(stores.map(({ name }) => [name, `https://${name}:2379`]));
+    const urls = new Map(members.map((member) => [member.name, `https://${inside(member, 'client')}`]));
     return { urls, ca, cert, key };
   }
 
-  async logs() {
-    return (await this.containers()).map((container) => ({
-      ...shownMember(container),
-      log: logOfContainer(container.id),
-      component: container.isShared === true ? container.command[0] : undefined,
-    }));
+  logs({ plan }: OpenLab) {
+    // A static pod's kubelet serves its log.
+    return plan.members
+      .filter(({ host }) => host === undefined)
+      .map((member) => ({
+        ...member,
+        log: logOfContainer(containerName(plan, member)),
+        component: member.process && memberCommand(plan, member, containerPaths(member))[0],
+      }));
   }
 
-  /**
-   * Returns the resource usage of the running containers. Nodes are left out, because their usage would
-   * include that of their pods.
-   */
-  async usage(): Promise<Usage[]> {
-    const running = (await this.containers()).filter(
-      ({ kind, state }) => state === 'running' && kind !== 'node',
+  /** Leaves out the nodes, because their usage would include that of their pods. */
+  async usage({ plan }: OpenLab): Promise<Usage[]> {
+    const containers = await containersOf(plan);
+    const idOf = ({ name }: { readonly name: string }) => containers.get(name)?.id ?? '';
+    const running = plan.members.filter(
+      ({ kind, name }) => kind !== 'node' && containers.get(name)?.state === 'running',
     );
-    const byId = Map.groupBy(running, ({ id }) => id);
-    if (byId.size === 0) return [];
-    const text = await docker(
-      'stats',
-      '--no-stream',
-      '--format',
-      '{{.ID}}|{{.CPUPerc}}|{{.MemUsage}}',
-      ...byId.keys(),
-    );
+    if (running.length === 0) return [];
+
+    const format = '--format={{.ID}}|{{.CPUPerc}}|{{.MemUsage}}';
+    const text = await docker('stats', '--no-stream', format, ...new Set(running.map(idOf)));
     return [...parseStats(text)].map(([shortId, usage]) => ({
       ...usage,
-      members: running.filter(({ id }) => id.startsWith(shortId)).map(shownMember),
+      members: running.filter((member) => idOf(member).startsWith(shortId)),
     }));
   }
+}
 
-  async site(): Promise<Site> {
-    return (await import('./site.ts')).containerSite(this, () => this.containers());
+/** A lab's folder of which only the images folder exists. Of the state, only `down` can be changed. */
+class MountedFolder extends LabFolder {
+  readonly #plan: LabPlan;
+  readonly #images: string;
+
+  constructor(plan: LabPlan, images: string) {
+    super(plan.name, '/nonexistent');
+    this.#plan = plan;
+    this.#images = images;
   }
-}
 
-/**
- * Returns the members that run as static pods on this node. Their state comes from the node's process list.
- */
-async function staticPodsOf({ id, state, hosted }: Container): Promise<RunningMember[]> {
-  const found = state === 'running' ? await hostedProcesses(id, hosted) : undefined;
-  return hosted.map((name) => ({
-    name,
-    kind: kindOf(name) ?? 'lb',
-    state: found?.get(name)?.state ?? 'down',
-    isCut: false,
-  }));
-}
+  override get images(): string {
+    return this.#images;
+  }
 
-async function operateStaticPod(node: Container, member: string, operation: Operation): Promise<void> {
-  const kind = kindOf(member) ?? 'lb';
-  switch (operation) {
-    case 'kill':
-      await moveManifest(node.id, kind, 'away');
-      return killHosted(node.id, member);
-    case 'stop':
-      return moveManifest(node.id, kind, 'away');
-    case 'start':
-      return moveManifest(node.id, kind, 'back');
-    case 'pause':
-      return signalHosted(node.id, member, 'STOP');
-    case 'resume':
-      return signalHosted(node.id, member, 'CONT');
-    case 'cut':
-    case 'reconnect':
-      refuseToCutPod(member, node.member);
+  override async read(): Promise<LabState> {
+    return { version: 1, plan: this.#plan, down: (await readSharedDown(this.#images)) ?? [] };
+  }
+
+  override async update(change: (state: LabState) => LabState): Promise<LabState> {
+    const state = change(await this.read());
+    await shareDown(this.#images, state.down);
+    return state;
   }
 }
 

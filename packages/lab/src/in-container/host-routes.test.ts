@@ -17,12 +17,12 @@ const member = (name: string, last: number, state = 'running') => ({
 
 suite('host routes to a lab that runs in containers', () => {
   test('host routes keep their gateway node while it is running, and fail over to another node when it exits', () => {
-    const nodes = [member('lb-1', 2), member('node-2', 4), member('node-1', 3)];
+    const nodes = [member('node-2', 4), member('node-1', 3)];
     assert.equal(chooseNode(nodes, '')?.member, 'node-1');
     assert.equal(chooseNode(nodes, '172.18.0.4')?.member, 'node-2');
-    const killed = [member('lb-1', 2), member('node-1', 3, 'exited'), member('node-2', 4)];
+    const killed = [member('node-1', 3, 'exited'), member('node-2', 4)];
     assert.equal(chooseNode(killed, '172.18.0.3')?.member, 'node-2');
-    assert.equal(chooseNode([member('lb-1', 2)], '172.18.0.3'), undefined);
+    assert.equal(chooseNode([member('node-1', 3, 'exited')], '172.18.0.3'), undefined);
   });
 
   test('labs in different networks have different route metrics', () => {
@@ -39,7 +39,7 @@ suite('host routes to a lab that runs in containers', () => {
 });
 
 suite('the helper container that changes the host routes', () => {
-  const own = { lab: 'lab', folder: '/labs/lab', image: 'kubelab', filter: [], memberLabel: '' };
+  const own = { folder: '/labs/lab', image: 'kubelab', filter: [] };
 
   function routesWith(t: TestContext, script: string) {
     const folder = onlyPrograms(t, { docker: `echo "$3" >>calls; ${script}` });

@@ -1,14 +1,14 @@
 import { errorMessage, type Logger } from '@kubelab/component-base';
 import { ROUTE_METRIC, unlessCovered } from '../drivers/other-routes.ts';
 import { docker } from '../drivers/docker/engine.ts';
+import type { Container } from '../drivers/docker/member-containers.ts';
 import { runHelper } from '../drivers/docker/objects.ts';
-import { type Container, kindOf, type OwnContainer } from './list.ts';
+import type { OwnContainer } from '../drivers/docker/own-container.ts';
 
 /** What `ip` prints with rootless podman, whose containers have no privileges in the host's network. */
 const REFUSED = /RTNETLINK answers: Operation not permitted/;
 
-type RouteNode = Pick<Container, 'member' | 'address' | 'gateway'> &
-  Partial<Pick<Container, 'kind'>> & { readonly state: string };
+type RouteNode = Pick<Container, 'member' | 'address' | 'gateway'> & { readonly state: string };
 
 /**
  * Maintains the host's routes to the pods and Services of a container-based lab. The routes use one running
@@ -29,8 +29,8 @@ export class ContainerRoutes {
   }
 
   /** Updates the host routes. Call this each time the containers are listed. */
-  follow(own: OwnContainer, containers: readonly RouteNode[]): void {
-    this.#latest = containers;
+  follow(own: OwnContainer, nodes: readonly RouteNode[]): void {
+    this.#latest = nodes;
     if (this.#networks.length === 0) return;
     this.#update ??= this.#route(own)
       .catch((error: unknown) => this.#onFailure(errorMessage(error)))
@@ -71,11 +71,8 @@ export class ContainerRoutes {
  * Chooses the node to route through: the current one (`via`) if it is still running, and otherwise the first
  * running node by name.
  */
-export function chooseNode<T extends RouteNode>(containers: readonly T[], via: string): T | undefined {
-  const running = containers.filter(
-    ({ member, kind = kindOf(member), state, address }) =>
-      kind === 'node' && state === 'running' && address !== '',
-  );
+export function chooseNode<T extends RouteNode>(nodes: readonly T[], via: string): T | undefined {
+  const running = nodes.filter(({ state, address }) => state === 'running' && address !== '');
   return (
     running.find(({ address }) => address === via) ??
     running.toSorted((a, b) => a.member.localeCompare(b.member))[0]

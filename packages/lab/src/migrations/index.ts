@@ -6,6 +6,7 @@ import type { Migration } from './migration.ts';
 import { missingPorts } from './missing-ports.ts';
 import { purposeAndRuntime } from './purpose-and-runtime.ts';
 import { removedSettings } from './removed-settings.ts';
+import { stopMarks } from './stop-marks.ts';
 
 /** `lab.json` records how many of these steps a lab has had, so only ever append to the list. */
 export const MIGRATIONS: readonly Migration[] = [
@@ -15,6 +16,7 @@ export const MIGRATIONS: readonly Migration[] = [
   madeFolders,
   jsonManifests,
   removedSettings,
+  stopMarks,
 ];
 
 /** Applies the pure steps after the first `applied` ones to a stored plan. */

@@ -8,6 +8,7 @@ export type ClaimPorts = (change: (allocate: Allocator) => LabPlan) => Promise<L
 interface MemberFolders {
   data(member: string): string;
   config(member: string): string;
+  stopMark(member: string): string;
 }
 
 /** The folder `/etc/kubernetes` of a node. Paths are relative to it. */

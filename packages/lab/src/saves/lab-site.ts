@@ -13,7 +13,7 @@ import { configurationsOf } from './node-configuration.ts';
 import { SaveFolder } from './save-folder.ts';
 import type { Revived, Site } from './site.ts';
 
-/** Returns the `Site` for a lab whose plan is known. Throws a usage error if the lab cannot be saved. */
+/** Returns the lab's `Site`. Throws a usage error if the lab cannot be saved. */
 export function labSite(
   lab: OpenLab,
   onHold?: (members: readonly MemberPlan[]) => Promise<Disposable | undefined>,

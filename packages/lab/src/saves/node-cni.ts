@@ -53,33 +53,24 @@ rm -rf --one-file-system "$@"
 archive=$(cat)
 [ -z "$archive" ] || echo "$archive" | base64 -d | tar -C net.d -xzpf -`;
 
-/**
- * Reads the state of each node. `via` is the command prefix that runs a command on the node, and `data` is
- * its data folder there.
- */
-export async function readCnis(
-  nodes: readonly { readonly name: string; readonly via: readonly string[]; readonly data: string }[],
-): Promise<NodeCnis | undefined> {
-  const states = nodes.map(async ({ name, via, data }) => {
-    const [digest = '', programs = '', archive = ''] = (
-      await run([...via, 'sh', '-c', READ, 'sh', data], '')
-    ).split('\n');
-    return [name, { digest, programs, archive }] as const;
-  });
-  return nodes.length === 0 ? undefined : Object.fromEntries(await Promise.all(states));
-}
-
+/** Reads the state of each running node. */
 export async function cnisOf(lab: OpenLab): Promise<NodeCnis | undefined> {
   const { plan, driver } = lab;
   if (plan.cni !== 'none') return undefined;
   const states = await driver.status(lab);
   const running = membersOf(plan, 'node').filter(({ name }) => states.get(name)?.state === 'running');
-  const nodes = running.map(async (node) => ({
-    name: node.name,
-    via: await driver.shellCommand(lab, node, []),
-    data: driver.pathsOf(lab, node).data,
-  }));
-  return readCnis(await Promise.all(nodes));
+  const cnis = running.map(async (node) => {
+    const words = await driver.shellCommand(lab, node, [
+      'sh',
+      '-c',
+      READ,
+      'sh',
+      driver.pathsOf(lab, node).data,
+    ]);
+    const [digest = '', programs = '', archive = ''] = (await run(words, '')).split('\n');
+    return [node.name, { digest, programs, archive }] as const;
+  });
+  return running.length === 0 ? undefined : Object.fromEntries(await Promise.all(cnis));
 }
 
 /**

@@ -17,29 +17,16 @@ const MACHINE = ['bash', '/kubelab/packages/node/src/systemd/machine.sh'];
 /** The timeout for `machine.sh`. It is long, because the script first waits for the node to boot. */
 const MACHINE_MS = 240_000;
 
-/**
- * Reads the configuration archive of each node. A node's `via` is the command prefix that runs a command on
- * that node. Returns undefined if `nodes` is empty.
- */
-export async function readConfigurations(
-  nodes: readonly { readonly name: string; readonly via: readonly string[] }[],
-): Promise<NodeConfigurations | undefined> {
-  const archives = nodes.map(
-    async ({ name, via }) => [name, await run([...via, ...MACHINE, 'save'], '', MACHINE_MS)] as const,
-  );
-  return nodes.length === 0 ? undefined : Object.fromEntries(await Promise.all(archives));
-}
-
 /** Returns the configurations of the running nodes. */
 export async function configurationsOf(lab: OpenLab): Promise<NodeConfigurations | undefined> {
   if (!describeLab(lab.plan).hasSystemd) return undefined;
   const states = await lab.driver.status(lab);
   const running = membersOf(lab.plan, 'node').filter(({ name }) => states.get(name)?.state === 'running');
-  const nodes = running.map(async (node) => ({
-    name: node.name,
-    via: await lab.driver.shellCommand(lab, node, []),
-  }));
-  return readConfigurations(await Promise.all(nodes));
+  const archives = running.map(async (node) => {
+    const words = await lab.driver.shellCommand(lab, node, [...MACHINE, 'save']);
+    return [node.name, await run(words, '', MACHINE_MS)] as const;
+  });
+  return running.length === 0 ? undefined : Object.fromEntries(await Promise.all(archives));
 }
 
 /** Returns the running nodes whose configuration differs from the save. */

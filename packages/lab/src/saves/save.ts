@@ -143,11 +143,14 @@ export async function writeState(
 
 /**
  * Creates the first save as soon as all nodes are Ready and have their labels. Used for labs that were not
- * started by `kubelab up`.
+ * started by `kubelab up`. `open` is called again for the save, because the lab may have been incomplete.
  */
-export async function saveWhenReady(site: Site, signal: AbortSignal): Promise<void> {
-  while (!(await nodesReady(site, signal).catch(harmless('etcd may start later, so this is retried'))))
+export async function saveWhenReady(open: () => Promise<Site>, signal: AbortSignal): Promise<void> {
+  const areReady = async () => nodesReady(await open(), signal);
+  while (!(await areReady().catch(harmless('etcd may start later, so this is retried'))))
     await delay(RETRY_MS, undefined, { signal });
+
+  const site = await open();
   if (site.saves.isFirstDue) await saveFirstReady(site, true);
 }
 

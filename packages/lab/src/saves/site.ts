@@ -6,10 +6,7 @@ import type { Place } from '../drivers/volume-archive.ts';
 import type { SaveFolder } from './save-folder.ts';
 import type { GatewayAccess } from './store-gateway.ts';
 
-/**
- * The operations that saves and resets need from a lab. The CLI and the supervisor implement them with the
- * lab's plan. The image server has no plan, and uses the lab's containers.
- */
+/** The operations that saves and resets need from a lab. */
 export interface Site {
   readonly saves: SaveFolder;
   access(): Promise<GatewayAccess>;

@@ -5,16 +5,16 @@ import type { ComponentContext, ComponentOptions } from '@kubelab/component-base
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { giveFilesToUser, images, startImageServer } from '@kubelab/images/member';
 import { ApiClient, identityOf } from '@kubelab/lab/api';
-import { ContainerLab, shownMember, watchContainers } from '@kubelab/lab/docker';
-import { giveToOwnerOf } from '@kubelab/lab/folder';
-import { NODE_PORTS_MARKER } from '@kubelab/lab/plan';
+import { ContainerLab, containerPaths, watchContainers } from '@kubelab/lab/docker';
+import { giveToOwnerOf, recordedMarks } from '@kubelab/lab/folder';
+import { memberCommand, type MemberPlan, membersOf, NODE_PORTS_MARKER } from '@kubelab/lab/plan';
 import { isTurnTaken, SaveFolder, saveWhenReady } from '@kubelab/lab/saves';
 import { type Connection, followServices } from '../cluster/follow-list.ts';
 import { keepMarks } from '../cluster/nodes.ts';
 import { MemberPods } from '../cluster/member-pods.ts';
-import { labControl } from '../control/lab-control.ts';
+import { labControl, siteOf } from '../control/lab-control.ts';
 import { serveControl } from '../control/serve.ts';
-import { kindControlPlanes, podsOfMember } from '../core/member-pods.ts';
+import { memberPods } from '../core/member-pods.ts';
 import { serveTunnel } from '../publisher/tunnel.ts';
 import { TIMED_KINDS } from '../stopwatch/observe.ts';
 import { Stopwatches } from '../stopwatch/stopwatches.ts';
@@ -24,11 +24,6 @@ const flags = {
   'member-pods-server': {
     type: 'string',
     description: "the URL of the API server in which the lab's containers are shown as pods",
-  },
-  'member-pods-nodes': {
-    type: 'list',
-    default: [],
-    description: "the nodes to which the control plane's pods are bound, with kubeadm's resource requests",
   },
   'host-routes': {
     type: 'list',
@@ -59,7 +54,7 @@ export const containerSupervisor: ComponentOptions<typeof flags> = {
   flags,
   async start(context) {
     const lab = new ContainerLab(context.flags['images-dir']);
-    const control = labControl(lab);
+    const control = labControl(lab, context.clock);
     const imageServer = await startImageServer(context, (request, response) =>
       CONTROL_PATHS.test(request.url ?? '')
         ? serveControl(control, identityOf(request), request, response)
@@ -69,7 +64,7 @@ export const containerSupervisor: ComponentOptions<typeof flags> = {
     if (server === undefined) return;
     const { clock, log, flags } = context;
     const pki = dirname(flags['client-ca-file']);
-    const [routes, hosts] = [flags['host-routes'], flags['member-pods-nodes']];
+    const routes = flags['host-routes'];
     const stopwatches = new Stopwatches(lab, { api: new ApiClient(pki, 'members'), server, clock, log });
     context.onStop(() => stopwatches.stop());
     stopwatches.start().then(
@@ -77,7 +72,7 @@ export const containerSupervisor: ComponentOptions<typeof flags> = {
       (err: unknown) => log.warn('could not start the stopwatch', { err }),
     );
     const onFault = stopwatches.notice.bind(stopwatches);
-    context.onStop(showMembers(lab, { server, pki, routes, hosts, clock, log, onFault }));
+    context.onStop(showMembers(lab, { server, pki, routes, clock, log, onFault }));
     if (flags.tunnel) {
       imageServer.on('connect', (request, socket: Socket) => void serveTunnel(request, socket));
       context.onStop(keepMarker({ api: new ApiClient(pki, 'members'), server, clock, log }, lab.images));
@@ -88,50 +83,56 @@ export const containerSupervisor: ComponentOptions<typeof flags> = {
   },
 };
 
-export interface ShowOptions extends Pick<Context, 'clock' | 'log'> {
+interface ShowOptions extends Pick<Context, 'clock' | 'log'> {
   readonly server: string;
   readonly pki: string;
   readonly routes: readonly string[];
-  readonly hosts?: readonly string[];
   /** Called when a running container has exited or was paused, unless a save or a reset is running. */
-  readonly onFault?: (member: string, what: string, happenedMs: number) => void;
+  readonly onFault: (member: string, what: string, happenedMs: number) => void;
 }
 
 /**
  * Shows the lab's components as pods, and applies the nodes' labels and taints. Returns a function that stops
  * this.
  */
-export function showMembers(
+function showMembers(
   lab: ContainerLab,
-  { server, pki, routes, hosts, clock, log, onFault }: ShowOptions,
+  { server, pki, routes, clock, log, onFault }: ShowOptions,
 ): () => Promise<void> {
-  const watch = watchContainers(lab, routes, clock, log, async ({ member, kind, state }, happenedMs) => {
+  const watch = watchContainers(lab, routes, clock, log, async ({ name, kind }, state, happenedMs) => {
     if (!TIMED_KINDS.includes(kind) || (await isTurnTaken(new SaveFolder(lab.images).path))) return;
-    onFault?.(member, state === 'paused' ? 'paused' : 'went down', happenedMs);
+    onFault(name, state === 'paused' ? 'paused' : 'went down', happenedMs);
   });
   const read = async () => {
-    const members = (await watch.read()).toSorted((a, b) => (a.member < b.member ? -1 : 1));
-    const hasKindObjects = members.some(({ command }) => command.includes('--pod-bound-helpers=true'));
-    const kindNodes = hasKindObjects ? kindControlPlanes(members.map(shownMember)) : undefined;
+    const { plan, containers } = await watch.read();
+    // A container's own command also has the flags that the user has added in a Compose file.
+    const commandOf = (member: MemberPlan) =>
+      member.process === undefined
+        ? (containers.get(member.name)?.command ?? [])
+        : memberCommand(plan, member, containerPaths(member));
     return {
       server,
-      wanted: members.flatMap((each) =>
-        podsOfMember(shownMember(each), () => each.command, kindNodes, hosts),
-      ),
-      processes: members.map(({ member, state, pid, restarts, exitCode }) => ({
-        name: member,
-        state: state === 'restarting' ? ('waiting' as const) : state,
-        pid,
-        restarts,
-        lastEnd: `exit ${exitCode}`,
-      })),
+      wanted: memberPods(plan, commandOf).filter(({ member }) => containers.has(member.name)),
+      processes: plan.members
+        .flatMap(({ name }) => containers.get(name) ?? [])
+        .map(({ member, state, pid, restarts = 0, exitCode }) => ({
+          name: member,
+          state: state === 'restarting' ? ('waiting' as const) : state,
+          pid,
+          restarts,
+          lastEnd: `exit ${exitCode}`,
+        })),
     };
   };
   const pods = new MemberPods({ clock, log, pki, read });
   pods.start();
-  const stopMarks = keepMarks({ api: new ApiClient(pki, 'members'), server, clock, log }, () =>
-    lab.nodeMarks(),
-  );
+
+  // `kubelab up` labels the nodes of its labs first, and then records their marks.
+  const marks = async () =>
+    (await lab.own()).project === undefined
+      ? recordedMarks(lab.images)
+      : Object.fromEntries(membersOf((await lab.open()).plan, 'node').map(({ name }) => [name, {}]));
+  const stopMarks = keepMarks({ api: new ApiClient(pki, 'members'), server, clock, log }, marks);
   return () => {
     stopMarks();
     pods.stop();
@@ -154,8 +155,9 @@ function keepMarker(connection: Connection, folder: string): () => void {
   });
 }
 
+/** `kubelab up` makes the first save of its labs itself. */
 async function makeFirstSave(lab: ContainerLab, context: Context): Promise<void> {
   if (!new SaveFolder(lab.images).isFirstDue) return;
-  if (!(await lab.isSetUpByCommand())) await saveWhenReady(await lab.site(), context.signal);
+  if ((await lab.own()).project !== undefined) await saveWhenReady(() => siteOf(lab), context.signal);
   await giveFilesToUser(context);
 }

@@ -2,7 +2,14 @@ import assert from 'node:assert/strict';
 import { suite, test } from 'node:test';
 import { isMemberPod, isMirrorPod, type Pod, type PodStatus } from '@kubelab/api';
 import { memberPodId } from '@kubelab/api/pods';
-import { type Allocator, type DriverName, type LabRequest, planLab } from '@kubelab/lab/plan';
+import {
+  type Allocator,
+  type DriverName,
+  type LabPlan,
+  type LabRequest,
+  memberCommand,
+  planLab,
+} from '@kubelab/lab/plan';
 import type { KeptProcess } from '@kubelab/lab/processes';
 import { hasStateChanged, isSamePod, memberOfPod, memberPods, memberPodStatus } from './member-pods.ts';
 
@@ -20,7 +27,9 @@ function planned(driver: DriverName, more: Partial<LabRequest> = {}) {
   return planLab({ name: 'lab', driver, timings: 'lab', ...size, ...more }, allocate);
 }
 
-const podsOf = (driver: DriverName) => memberPods(planned(driver), (member) => `/lab/${member}`);
+const podsIn = (plan: LabPlan) =>
+  memberPods(plan, (member) => memberCommand(plan, member, { config: `/lab/${member.name}`, data: 'data' }));
+const podsOf = (driver: DriverName) => podsIn(planned(driver));
 
 suite('pods that represent cluster components', () => {
   test('each control plane component gets one mirror pod, and each non-hollow node gets a DNS pod and a kube-proxy pod', () => {
@@ -42,7 +51,7 @@ suite('pods that represent cluster components', () => {
 
   test('an add-on that runs in ordinary pods gets no mirror pod', () => {
     const onNode = (more: Partial<LabRequest>) =>
-      memberPods(planned('docker', more), String).flatMap(({ member, pod }) =>
+      podsIn(planned('docker', more)).flatMap(({ member, pod }) =>
         member.name === 'node-1' ? [pod.metadata.name] : [],
       );
     assert.deepEqual([onNode({ cni: 'none' }), onNode({ init: 'systemd' })], [['kube-proxy-node-1'], []]);
@@ -52,7 +61,7 @@ suite('pods that represent cluster components', () => {
     const nodeSettings = [{ name: 'a-worker' }, { name: 'a-control-plane' }];
     const plan = planned('netns', { kindAddons: [], nodeSettings });
     assert.deepEqual(
-      memberPods(plan, String)
+      podsIn(plan)
         .map(({ pod }) => pod.metadata.name)
         .toSorted(),
       ['etcd', 'kube-apiserver', 'kube-controller-manager', 'kube-scheduler'].map(
@@ -66,7 +75,7 @@ suite('pods that represent cluster components', () => {
   test("with kubeadm's conventions, the control plane and DNS take up room on the control-plane node", () => {
     const nodeSettings = [{ name: 'minikube', role: 'control-plane' as const }];
     const requesting = (more: Partial<LabRequest>) =>
-      memberPods(planned('netns', { nodeSettings, ...more }), String).filter(
+      podsIn(planned('netns', { nodeSettings, ...more })).filter(
         ({ pod }) => pod.spec.containers[0]?.resources,
       );
     const pods = requesting({ conventions: 'kubeadm' });

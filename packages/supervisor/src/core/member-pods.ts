@@ -14,8 +14,8 @@ import {
   hasKindObjects,
   KUBEADM_REQUESTS,
   type LabPlan,
-  memberCommand,
   type MemberKind,
+  type MemberPlan,
   nominalHosts,
 } from '@kubelab/lab/plan';
 import type { KeptProcess } from '@kubelab/lab/processes';
@@ -66,22 +66,21 @@ export interface WantedPod {
  * Returns the Pod objects that stand in for the lab's components in the API. Hollow nodes get no such pods,
  * because they run neither kube-proxy nor DNS.
  */
-export function memberPods(plan: LabPlan, configOf: (member: string) => string): WantedPod[] {
+export function memberPods(plan: LabPlan, commandOf: (member: MemberPlan) => readonly string[]): WantedPod[] {
   const { members, hasPodNetwork, keepsPodsWithoutNode } = describeLab(plan);
   const kindNodes = hasKindObjects(plan) ? kindControlPlanes(plan.members) : undefined;
   const hosts = nominalHosts(plan);
   return plan.members.flatMap((member, i) => {
     const isShown = member.kind === 'node' ? hasPodNetwork : keepsPodsWithoutNode;
     if (!isShown || members[i]?.runsAs === 'static-pod') return [];
-    const paths = { config: configOf(member.name), data: `data/${member.name}` };
-    return podsOfMember(member, () => memberCommand(plan, member, paths), kindNodes, hosts);
+    return podsOfMember(member, () => commandOf(member), kindNodes, hosts);
   });
 }
 
 /**
  * Returns the sorted names of the control plane nodes, as identified by the kind tool's naming convention.
  */
-export function kindControlPlanes(members: readonly ShownMember[]): string[] {
+function kindControlPlanes(members: readonly ShownMember[]): string[] {
   return members
     .flatMap(({ kind, name }) => (kind === 'node' && /-control-plane\d*$/.test(name) ? [name] : []))
     .toSorted();

@@ -2,9 +2,10 @@ import { randomUUID } from 'node:crypto';
 import { errorMessage } from '@kubelab/component-base';
 import { FAULTS } from '@kubelab/inspect/members';
 import type { Timing } from '@kubelab/inspect/stopwatch';
-import type { RunningLab } from '@kubelab/lab';
+import type { LabAccess } from '@kubelab/lab';
 import { type Announcement, followAnnouncements, publishStopwatches } from '@kubelab/lab/fault-log';
 import type { Connection } from '../cluster/follow-list.ts';
+import { memberReader } from '../control/lab-control.ts';
 import { StoreReader } from '../control/store-status.ts';
 import { FaultTimer, type TimerDeps } from './fault-timer.ts';
 import { observe } from './observe.ts';
@@ -14,7 +15,7 @@ const KEPT_MAX = 4;
 
 /** Times the faults that are announced in the lab's fault log, and publishes the results next to it. */
 export class Stopwatches {
-  readonly #lab: Pick<RunningLab, 'images'>;
+  readonly #lab: LabAccess;
   readonly #deps: TimerDeps;
   readonly #connection: Connection;
   #timers: readonly FaultTimer[] = [];
@@ -23,13 +24,14 @@ export class Stopwatches {
   #isStopped = false;
   #unfollow: (() => void) | undefined;
 
-  constructor(lab: Pick<RunningLab, 'images' | 'status' | 'etcdAccess'>, connection: Connection) {
-    const store = new StoreReader(() => lab.etcdAccess());
+  constructor(lab: LabAccess, connection: Connection) {
+    const store = new StoreReader(async () => lab.etcd(await lab.open()));
+    const readMembers = memberReader(connection.clock);
     this.#lab = lab;
     this.#connection = connection;
     this.#deps = {
       clock: connection.clock,
-      members: async () => (await lab.status()).members,
+      members: async () => readMembers(await lab.open()),
       observe: (member, signal) => observe(connection, store, member, signal),
       onChange: () => this.#publish(),
     };

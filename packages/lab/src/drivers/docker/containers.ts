@@ -10,7 +10,6 @@ import { type MemberPaths, memberCommand } from '../../core/member-command.ts';
 import { holdsNodeState, hostPathOf, type NodeMount } from '../../core/mounts.ts';
 import { findMember, type LabPlan, type MemberPlan, machineName } from '../../core/plan.ts';
 import { desiredState } from '../../core/restarts.ts';
-import type { MemberState } from '../driver.ts';
 import { KUBELAB_VERSION } from '../../version.ts';
 import { KEPT_FOLDERS, keptFolders, keptVolumeName, NODE_MANIFESTS } from './kept-folders.ts';
 import { LABELS } from './objects.ts';
@@ -104,10 +103,6 @@ export function containerName(plan: LabPlan, member: MemberPlan): string {
 /** Returns the name of the container of a node that runs static pods. */
 export function hostContainer(plan: LabPlan, node: string): string {
   return containerName(plan, must(findMember(plan, node), 'a static pod runs on a node of the lab'));
-}
-
-export function memberStateOf(status: string): MemberState {
-  return status === 'running' || status === 'paused' || status === 'restarting' ? status : 'down';
 }
 
 export function dataVolumeName(plan: LabPlan, member: MemberPlan): string {
@@ -296,7 +291,6 @@ function hostedWords(plan: LabPlan, node: MemberPlan, context: ContainerContext)
   const members = hostedBy(plan, node.name);
   if (members.length === 0) return [];
   return [
-    ['--label', `${LABELS.hosted}=${members.map(({ name }) => name).join(',')}`],
     ownFolder(context.manifests(node.name), NODE_MANIFESTS),
     ...members.flatMap((member) => [
       ['--network-alias', member.name],

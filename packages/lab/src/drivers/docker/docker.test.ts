@@ -5,7 +5,7 @@ import { type Allocator, type LabRequest, planLab, relocatePlan } from '../../co
 import { CommandError } from '../../run.ts';
 import { type ContainerContext, containerSpec } from './containers.ts';
 import { explain } from './engine.ts';
-import { commandsIn, requireOwnContainers } from './shared-container.ts';
+import { requireOwnContainers } from './shared-container.ts';
 
 const request: LabRequest = {
   name: 'lab',
@@ -103,7 +103,7 @@ suite('containers of a lab', () => {
       ['images-1', 'node-1'],
     );
     assert.deepEqual(
-      Object.keys(commandsIn(words.slice(words.indexOf(context.image) + 1)) ?? {}),
+      Object.keys(JSON.parse(words.at(-1)?.replace('--members=', '') ?? '') as object),
       shared.map(({ name }) => name),
     );
     assert.doesNotMatch(words.join(' '), /docker\.sock/);
@@ -152,7 +152,6 @@ suite('containers of a lab', () => {
       for (const name of ['etcd-1', 'apiserver-1', 'scheduler-1', 'controller-manager-1'])
         assert.ok(text.includes(`--network-alias ${name} `), name);
       assert.match(text, /--publish 127\.0\.0\.1:40000:2379/);
-      assert.match(text, /kubelab\.hosted=etcd-1,apiserver-1,controller-manager-1,scheduler-1/);
       assert.ok(!spec('node-2', {}, lab).words.join(' ').includes('etcd-1'));
     }
   });

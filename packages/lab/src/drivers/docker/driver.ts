@@ -4,17 +4,16 @@ import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { isatty } from 'node:tty';
-import { attempt } from '@kubelab/component-base/errors';
+import { UsageError } from '@kubelab/component-base';
 import { removeTree } from '@kubelab/component-base/remove-tree';
+import { composeCommand } from '../../core/compose-command.ts';
 import { controlPlaneNodes, hostedBy } from '../../core/control-plane-pods.ts';
 import { describeLab } from '../../core/description.ts';
 import { memberCommand, type MemberPaths } from '../../core/member-command.ts';
 import { listNames } from '../../core/member-ranges.ts';
-import { type LabPlan, machineName, type MemberPlan, membersOf } from '../../core/plan.ts';
-import type { StartedWith } from '../../core/restarts.ts';
+import { type LabPlan, type MemberPlan, membersOf } from '../../core/plan.ts';
 import { takeBriefLock } from '../../folder/locks.ts';
 import { certifyAddresses } from '../../folder/pki.ts';
-import { RECOVERED_MS } from '../../processes/process-manager.ts';
 import { rotateLogs } from '../../processes/rotate-logs.ts';
 import { run, tryRun } from '../../run.ts';
 import type { Place } from '../volume-archive.ts';
@@ -29,7 +28,9 @@ import {
 import type { DebugRequest } from '../edited-code.ts';
 import {
   moveManifestAway,
+  moveManifestBack,
   nodeConfigFolder,
+  type OnNode,
   prepareHosts,
   refuseToCutPod,
   staticPodLog,
@@ -46,7 +47,6 @@ import {
   joinsKindNetwork,
   KIND_NETWORK,
   MEMBER,
-  memberStateOf,
   needsSubnet,
   networkName,
   ownVolumeNames,
@@ -56,37 +56,17 @@ import { docker, inspectContainers, tryDocker } from './engine.ts';
 import { ensureImage, removeImages } from './image.ts';
 import { ensureKindNetwork, ipv4SubnetOf } from './kind-network.ts';
 import { prepareEngine, requireSharedFolder } from './lab-engine.ts';
+import { type Container, containerNames, containersOf } from './member-containers.ts';
 import { ensureNetwork } from './network.ts';
-import {
-  COMPOSE_LABELS,
-  imageInUse,
-  LABELS,
-  labLabels,
-  refuseOtherLabs,
-  removeObjects,
-  takeFilesBack,
-} from './objects.ts';
+import { imageInUse, labLabels, refuseOtherLabs, removeObjects, takeFilesBack } from './objects.ts';
 import { cutContainer, CutMarks, operateContainer, reconnectContainer } from './operations.ts';
 import { engineKind, engineSocket, findEngine, obstacleOf, WAKING_MS } from './probe.ts';
-import {
-  isTransient,
-  NEW_SUFFIX,
-  replaceNode,
-  restoreEtcdArchives,
-  settleReplacements,
-} from './replace-node.ts';
+import { NEW_SUFFIX, replaceNode, restoreEtcdArchives, settleReplacements } from './replace-node.ts';
 import { copyIntoVolume, holdContainers, placesInContainers, signalControllers } from './saves.ts';
 import { onlyLinesOf, sharingWith } from './shared-container.ts';
 import { addMountPoints, hostedProcesses, killHosted, placeManifest, signalHosted } from './static-pods.ts';
 
 const COPY_MS = 120_000;
-
-interface Container extends MemberStatus {
-  readonly id: string;
-  readonly member: string;
-  /** A hash of the arguments that the container was created with. */
-  readonly spec: string;
-}
 
 /** Runs every member as a container on the host's engine. Each node runs a nested engine. */
 export class DockerDriver implements Driver {
@@ -113,28 +93,40 @@ export class DockerDriver implements Driver {
 
   async start(lab: DriverLab, wanted: readonly MemberPlan[], options?: StartOptions): Promise<void> {
     const { folder, plan } = lab;
+    const { managesMembers } = describeLab(plan);
+    await (managesMembers ? this.#createAndStart(lab, wanted, options) : startExisting(lab, wanted));
+
+    // Reapply the firewall rules of partitioned nodes, because a node loses them when it restarts.
+    const cut = await new CutMarks(folder.images).list();
+    for (const member of wanted) {
+      if (member.kind === 'node' && cut.has(member.name))
+        await cutContainer(containerName(plan, member), member, networkName(plan));
+    }
+  }
+
+  async #createAndStart(
+    lab: DriverLab,
+    wanted: readonly MemberPlan[],
+    options?: StartOptions,
+  ): Promise<void> {
+    const { plan } = lab;
     // Static pods are started by writing their manifests.
     for (const member of wanted.filter(isHosted)) await placeManifest(lab, member, options);
     const members = wanted.filter((member) => !isHosted(member));
-    if (members.length > 0) await this.startContainers(lab, members, options);
+    if (members.length > 0) await this.#startContainers(lab, members, options);
+
     // Clients such as Prometheus connect to the endpoints of the `kubernetes` Service by IP address.
     for (const member of members)
-      if (member.kind === 'apiserver' && describeLab(plan).managesMembers)
+      if (member.kind === 'apiserver')
         await certifyAddresses(lab, member.name, await addressesOf(containerName(plan, member)));
     for (const node of new Set(wanted.flatMap(({ host }) => host ?? []))) {
       const hosted = wanted.filter(({ host }) => host === node);
       if (!(await certifyAddresses(lab, node, await addressesOf(hostContainer(plan, node))))) continue;
       for (const member of hosted) await placeManifest(lab, member, options);
     }
-    // Reapply the firewall rules of partitioned nodes, because a node loses them when it restarts.
-    const cut = await new CutMarks(folder.images).list();
-    for (const member of members) {
-      if (member.kind === 'node' && cut.has(member.name))
-        await cutContainer(containerName(plan, member), member, networkName(plan));
-    }
   }
 
-  protected async startContainers(
+  async #startContainers(
     lab: DriverLab,
     members: readonly MemberPlan[],
     options?: StartOptions,
@@ -187,17 +179,12 @@ export class DockerDriver implements Driver {
     await Promise.allSettled(starts);
     await Promise.all(starts);
 
-    // In a container that they share with other members, the controllers may be held while it runs.
-    const shared = members.find(
-      ({ kind, process }) => kind === 'controller-manager' && process !== undefined,
-    );
-    if (shared !== undefined && containers.get(shared.name)?.state === 'running')
-      await signalControllers(containerName(plan, shared), 'start');
+    await releaseSharedControllers(plan, members, containers);
   }
 
   async stop(lab: DriverLab, member: MemberPlan): Promise<void> {
     if (!isHosted(member)) return operateMember(lab.plan, member, 'stop');
-    await moveManifestAway(lab, member);
+    await moveManifestAway(lab, member, onNodeIfNeeded(lab.plan, member));
     // Wait for the kubelet to notice that the manifest is gone, and for the pod's grace period to pass.
     for (let tries = 0; tries < 50 && (await isPodRunning(lab.plan, member)); tries++) await delay(300);
   }
@@ -221,7 +208,7 @@ export class DockerDriver implements Driver {
   async kill(lab: DriverLab, member: MemberPlan): Promise<void> {
     const { plan } = lab;
     if (!isHosted(member)) return operateMember(plan, member, 'kill');
-    await moveManifestAway(lab, member);
+    await moveManifestAway(lab, member, onNodeIfNeeded(plan, member));
     await killHosted(containerOf(plan, member), member.name);
   }
 
@@ -382,10 +369,7 @@ export class DockerDriver implements Driver {
         '--filter',
         `name=${dataVolumeName(lab.plan, node)}`,
       );
-      if (
-        volume.split('\n').includes(dataVolumeName(lab.plan, node)) ||
-        !describeLab(lab.plan).managesMembers
-      )
+      if (volume.split('\n').includes(dataVolumeName(lab.plan, node)) || lab.plan.compose !== undefined)
         throw new Error(`cannot read the data of ${node.name}, because it has no container: start it first`);
     }
 
@@ -495,6 +479,50 @@ async function operateMember(
   else if (operation === 'pause' || operation === 'resume') throw new Error(`${name} is not running`);
 }
 
+/** Starts the members without creating a container or a file. */
+async function startExisting(lab: DriverLab, wanted: readonly MemberPlan[]): Promise<void> {
+  const { plan } = lab;
+  const containers = await containersOf(plan);
+  const members = wanted.filter((member) => !isHosted(member));
+  const missing = members.find(({ name }) => !containers.has(name));
+  if (missing !== undefined) {
+    const command = plan.compose === undefined ? 'kubelab start' : `${composeCommand(plan.compose)} up -d`;
+    throw new UsageError(`${missing.name} has no container`, `run "${command}" to create it`);
+  }
+
+  const byId = new Map(
+    members.flatMap(({ name }) => containers.get(name) ?? []).map((each) => [each.id, each]),
+  );
+  await Promise.all(
+    byId.values().map(async ({ id, state }) => {
+      if (state === 'down') await docker('start', id);
+      if (state === 'paused') await docker('unpause', id);
+    }),
+  );
+  await releaseSharedControllers(plan, members, containers);
+  for (const member of wanted.filter(isHosted)) await moveManifestBack(lab, member, onNode(plan, member));
+}
+
+/** In a container that they share with other members, the controllers may be held while it runs. */
+async function releaseSharedControllers(
+  plan: LabPlan,
+  members: readonly MemberPlan[],
+  containers: ReadonlyMap<string, Container>,
+): Promise<void> {
+  const shared = members.find(({ kind, process }) => kind === 'controller-manager' && process !== undefined);
+  if (shared !== undefined && containers.get(shared.name)?.state === 'running')
+    await signalControllers(containerName(plan, shared), 'start');
+}
+
+function onNode(plan: LabPlan, staticPod: MemberPlan): OnNode {
+  return (words) => ['docker', 'exec', containerOf(plan, staticPod), ...words];
+}
+
+/** Commands change a node's `/etc/kubernetes` from the host, which also works while the node is down. */
+function onNodeIfNeeded(plan: LabPlan, staticPod: MemberPlan): OnNode | undefined {
+  return plan.isInContainer === true ? onNode(plan, staticPod) : undefined;
+}
+
 function isReusable(lab: DriverLab, { id, spec }: Container, hash: string): boolean {
   return spec === hash && !hasEditedCode(lab, id);
 }
@@ -544,67 +572,6 @@ async function startMember(
 async function lockContainers({ plan, folder }: DriverLab): Promise<AsyncDisposable> {
   await using stack = new AsyncDisposableStack();
   stack.use(await takeBriefLock(folder.path, 'changing-containers'));
-  const names = await docker('ps', '--all', '--format={{.Names}}', ...filtersOf(plan));
-  await settleReplacements(names.split('\n'));
+  await settleReplacements(await containerNames(plan));
   return stack.move();
-}
-
-function filtersOf(plan: LabPlan): string[] {
-  const { compose } = plan;
-  const labels =
-    compose === undefined
-      ? [`${LABELS.lab}=${machineName(plan)}`]
-      : [`${COMPOSE_LABELS.project}=${compose.project}`, `${COMPOSE_LABELS.oneOff}=False`];
-  return labels.map((label) => `--filter=label=${label}`);
-}
-
-async function containersOf(plan: LabPlan): Promise<Map<string, Container>> {
-  const list = await docker('ps', '--all', '--quiet', ...filtersOf(plan));
-  const ids = list.split('\n').filter(Boolean);
-  // Without `or`, a missing label is printed as "<no value>".
-  const label = (name: string) => `{{or (index .Config.Labels "${name}") ""}}`;
-  const member = label(plan.compose === undefined ? LABELS.member : COMPOSE_LABELS.service);
-  const labels = [member, label(LABELS.spec), label(LABELS.version), label(LABELS.startedWith)].join(' ');
-  const format = `{{.Id}} {{.State.Status}} {{.State.Pid}} {{.Name}} {{.RestartCount}} {{json .State.StartedAt}} ${labels}`;
-  const containers = (await inspectContainers(ids, format)).map((line) => {
-    const [
-      id = '',
-      state = '',
-      pid = '0',
-      name = '',
-      restarts = '0',
-      startedAt = '',
-      member = '',
-      spec = '',
-      version = '',
-      ...json
-    ] = line.split(' ');
-    const isNew =
-      state === 'running' && Date.now() - Date.parse(startedAt.replaceAll('"', '')) < RECOVERED_MS;
-    const container: Container = {
-      id,
-      member,
-      spec,
-      state: memberStateOf(state),
-      pid: pid === '0' ? undefined : Number(pid),
-      container: name.replace(/^\//, ''),
-      restarts: Number(restarts),
-      isCrashing: Number(restarts) > 1 && (state === 'restarting' || isNew),
-      // A stopped container is replaced when it starts, unless it belongs to Compose.
-      version: memberStateOf(state) === 'down' && plan.compose === undefined ? undefined : version,
-    };
-    return { container, states: attempt(() => JSON.parse(json.join(' ')) as Record<string, StartedWith>) };
-  });
-  return new Map(
-    containers.flatMap(({ container, states }) => {
-      if (isTransient(container.container ?? '')) return [];
-      const sharing = plan.members
-        .filter(({ process }) => process === container.member)
-        .map(({ name }) => name);
-      return (sharing.length === 0 ? [container.member] : sharing).map((member) => [
-        member,
-        { ...container, member, startedWith: states?.[member] },
-      ]);
-    }),
-  );
 }

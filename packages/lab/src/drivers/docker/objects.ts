@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { hasCode } from '@kubelab/component-base/errors';
 import { pathExists } from '@kubelab/component-base/path-exists';
 import { type LabPlan, machineName } from '../../core/plan.ts';
-import { COMPOSE_PUBLISHER } from '../../core/publishing.ts';
 import type { LabFolder } from '../../folder/folder.ts';
 import { hasForeignFolder } from '../../folder/owners.ts';
 import { failingWith } from '../../run.ts';
@@ -28,8 +27,6 @@ export const LABELS = {
   startedWith: 'kubelab.started-with',
   /** The version of kubelab that a member's container runs. Compose sets it too. */
   version: 'kubelab.version',
-  /** On control-plane nodes: the members that run there as static pods. */
-  hosted: 'kubelab.hosted',
   /** An additional network that the container is connected to, besides the lab's network. */
   otherNetwork: 'kubelab.other-network',
   /** The only label of a container that runs one command for a lab. It holds the lab's folder. */
@@ -190,15 +187,4 @@ export async function takeFilesBack({ path }: LabFolder, labImage: string | unde
     '--reference=/lab',
     ...parts,
   );
-}
-
-/**
- * Lists the publisher among the containers that `filter` selects. Compose labs from before 0.7.0 have none.
- */
-export async function publisherContainers(
-  filter: readonly string[],
-  ...options: string[]
-): Promise<string[]> {
-  const own = `label=${COMPOSE_LABELS.service}=${COMPOSE_PUBLISHER}`;
-  return (await docker('ps', '--quiet', ...options, ...filter, '--filter', own)).split('\n').filter(Boolean);
 }

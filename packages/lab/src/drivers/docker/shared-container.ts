@@ -13,19 +13,8 @@ export type MemberCommands = Readonly<Record<string, readonly string[]>>;
  */
 export const CONTROLLER_SIGNALS = { kill: 'SIGTTIN', start: 'SIGTTOU' } as const;
 
-const FLAG = '--members=';
-
 export function sharedCommand(commands: MemberCommands): string[] {
-  return ['shared-process', `${FLAG}${JSON.stringify(commands)}`];
-}
-
-/**
- * Parses the member commands from a shared container's command line. Returns undefined for any other command
- * line.
- */
-export function commandsIn([component, flag]: readonly string[]): MemberCommands | undefined {
-  if (component !== 'shared-process' || flag === undefined) return undefined;
-  return JSON.parse(flag.slice(FLAG.length)) as MemberCommands;
+  return ['shared-process', `--members=${JSON.stringify(commands)}`];
 }
 
 /** Returns all members that run in this member's container, including the member itself. */
@@ -39,15 +28,13 @@ export function sharingWith(plan: LabPlan, member: MemberPlan): MemberPlan[] {
  * Rejects an operation on one of several components that share a container. The engine can only act on the
  * whole container, and the container has no supervisor that could act on one component.
  */
-export function refuseAlone(member: string): never {
+export function requireOwnContainers(plan: LabPlan, members: readonly MemberPlan[]): void {
+  const shared = members.find((member) => !describeMember(plan, member).canStopAlone);
+  if (shared === undefined) return;
   throw new UsageError(
-    `${member} shares its container with the whole control plane of this light lab, so it cannot be started or stopped separately`,
+    `${shared.name} shares its container with the whole control plane of this light lab, so it cannot be started or stopped separately`,
     'to control it separately, create a lab without "--light", or with "--driver netns" or "--driver hollow"',
   );
-}
-
-export function requireOwnContainers(plan: LabPlan, members: readonly MemberPlan[]): void {
-  for (const member of members) if (!describeMember(plan, member).canStopAlone) refuseAlone(member.name);
 }
 
 /**

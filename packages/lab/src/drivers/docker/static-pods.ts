@@ -3,9 +3,9 @@ import { stat } from 'node:fs/promises';
 import { posix } from 'node:path';
 import { expecting } from '@kubelab/component-base/errors';
 import { failingWith } from '../../run.ts';
-import { componentOf, hostedBy } from '../../core/control-plane-pods.ts';
+import { hostedBy } from '../../core/control-plane-pods.ts';
 import { hostPathOf, isWithin } from '../../core/mounts.ts';
-import type { MemberKind, MemberPlan } from '../../core/plan.ts';
+import type { MemberPlan } from '../../core/plan.ts';
 import type { DriverLab, StartOptions } from '../driver.ts';
 import { podFiles } from '../pod-files.ts';
 import { NodeConfig, placePodFiles, SYSTEM_FOLDERS } from '../static-pods.ts';
@@ -96,20 +96,4 @@ export async function killHosted(node: string, member: string): Promise<void> {
   } catch (error) {
     if ((await hostedProcesses(node, [member])).size > 0) throw error;
   }
-}
-
-/** Moves a static pod's manifest out of the kubelet's folder to stop the pod, or back to start a new pod. */
-export async function moveManifest(
-  node: string,
-  kind: MemberKind,
-  direction: 'away' | 'back',
-): Promise<void> {
-  // Try both the `.yaml` and the `.json` file name, because the lab's plan is not available here. A manifest
-  // that has already been moved is not an error.
-  const move =
-    direction === 'away'
-      ? '[ ! -e "manifests/$f" ] || mv "manifests/$f" .'
-      : '[ ! -e "$f" ] || [ -e "manifests/$f" ] || mv "$f" manifests/';
-  const script = `set -e; cd /etc/kubernetes; for f in "$0.yaml" "$0.json"; do ${move}; done`;
-  await docker('exec', node, 'sh', '-c', script, componentOf(kind));
 }

@@ -10,8 +10,9 @@ import { apiAddress, findMember } from '../core/plan.ts';
 import { CONTAINER_PATHS } from '../drivers/docker/containers.ts';
 import { COMPOSE_LABELS } from '../drivers/docker/objects.ts';
 import { LabFolder } from '../folder/folder.ts';
-import { planOfContainers, portMappingsOf, type ServiceContainer } from './open.ts';
+import { onlyPrograms } from '../testing/programs.ts';
 import { composePlan } from './plan.ts';
+import { planOfContainers, portMappingsOf, type ServiceContainer, storedPlan } from './stored-plan.ts';
 
 interface Made {
   readonly family?: LabIpFamily;
@@ -27,6 +28,7 @@ function project(
 ): ServiceContainer[] {
   const plan = composePlan(undefined, family, extraNodes);
   return plan.members.map((member) => ({
+    Id: member.name,
     Name: `/${name}-${member.name}-1`,
     Created: `2025-01-${day}T00:00:00Z`,
     State: { Running: isRunning },
@@ -53,6 +55,22 @@ test("a lab plan built from a Compose project has the project's container names 
   assert.equal(plan.compose.network, 'shop_default');
   assert.equal(apiAddress(plan), '127.0.0.1:7443');
   assert.deepEqual(findMember(plan, 'dashboard-1')?.published, { http: 7480 });
+});
+
+test('the plan is stored, and read from the engine again only if the project has other containers', async (t) => {
+  const folder = onlyPrograms(t, { docker: 'cat containers' });
+  const open = (containers: ServiceContainer[], answers = containers) => {
+    writeFileSync(join(folder, 'containers'), answers.map((each) => JSON.stringify(each)).join('\n'));
+    return storedPlan(
+      folder,
+      containers.map(({ Id, Name }) => ({ id: Id, name: Name, projectFolder: '' })),
+    );
+  };
+
+  assert.equal(apiAddress((await open(project('shop'))) ?? assert.fail()), '127.0.0.1:7443');
+  assert.equal((await open(project('shop'), []))?.compose?.project, 'shop');
+  assert.ok(findMember((await open(project('shop', { extraNodes: ['node-4'] }))) ?? assert.fail(), 'node-4'));
+  assert.equal(await open([]), undefined);
 });
 
 test('the plan has only the extra nodes that have a container', () => {
