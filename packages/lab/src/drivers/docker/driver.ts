@@ -381,6 +381,7 @@ export class DockerDriver implements Driver {
           container: containerName(lab.plan, node),
           isRunning: states.get(node.name)?.state === 'running',
           hosted: hostedBy(lab.plan, node.name).map(({ name }) => name),
+          mayHaveOtherVolumes: lab.plan.compose !== undefined,
         })),
     );
   }

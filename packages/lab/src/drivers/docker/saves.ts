@@ -37,6 +37,8 @@ interface NodeContainer {
   readonly isRunning: boolean;
   /** The members that run as its static pods. */
   readonly hosted: readonly string[];
+  /** True if the user can add named volumes, which only Compose allows. */
+  readonly mayHaveOtherVolumes: boolean;
 }
 
 export async function placesInContainers(nodes: readonly NodeContainer[]): Promise<Place[]> {
@@ -63,15 +65,19 @@ export async function placesInContainers(nodes: readonly NodeContainer[]): Promi
 }
 
 async function filesOf(
-  { container, isRunning, hosted }: NodeContainer,
+  { container, isRunning, hosted, mayHaveOtherVolumes }: NodeContainer,
   via: readonly string[],
 ): Promise<NodeFiles> {
-  const [mounts, mountInfo] = await Promise.all([
+  const [text, mountInfo] = await Promise.all([
     docker('inspect', '--type', 'container', '--format', '{{json .Mounts}}', container),
     run([...via, 'cat', '/proc/self/mountinfo']),
   ]);
   // The engine knows the mounts better than the plan does, because Compose can add others.
-  const hostMounts = hostMountsOf(JSON.parse(mounts) as Mount[], hosted);
+  const mounts = JSON.parse(text) as Mount[];
+  const names = mayHaveOtherVolumes ? mounts.flatMap(({ Name }) => Name ?? []) : [];
+  const volumes =
+    names.length === 0 ? [] : (JSON.parse(await docker('volume', 'inspect', ...names)) as Volume[]);
+  const hostMounts = hostMountsOf(mounts, volumes, hosted);
 
   const hides = async (path: string) =>
     (await docker('diff', container)).split('\n').some((line) => `${line}/`.startsWith(`A ${path}/`));
@@ -82,18 +88,37 @@ async function filesOf(
 interface Mount {
   readonly Type: string;
   readonly Destination: string;
+  /** The name of a volume. */
+  readonly Name?: string;
+}
+
+interface Volume {
+  readonly Name: string;
+  readonly Driver: string;
+  readonly Options: Readonly<Record<string, string>> | null;
 }
 
 /**
- * Returns where the user's files are mounted. A control-plane node's `/etc/kubernetes` belongs to the lab.
- * Its source does not identify it, because Docker Desktop rewrites that path.
+ * Returns where the user's files are mounted, directly or through a volume that is stored outside the engine.
+ * The lab's own folders are left out. Their sources do not identify them, because Docker Desktop rewrites
+ * those paths, and users may move the lab's volumes to another disk.
  */
-export function hostMountsOf(mounts: readonly Mount[], hosted: readonly string[]): string[] {
-  return mounts
+export function hostMountsOf(
+  mounts: readonly Mount[],
+  volumes: readonly Volume[],
+  hosted: readonly string[],
+): string[] {
+  const outside = volumes
     .filter(
-      ({ Type, Destination }) => Type === 'bind' && !(hosted.length > 0 && Destination === NODE_MANIFESTS),
+      ({ Driver, Options }) =>
+        Driver !== 'local' || (Options?.['device'] !== undefined && Options['type'] !== 'tmpfs'),
     )
-    .map(({ Destination }) => Destination);
+    .map(({ Name }) => Name);
+  const isUsers = ({ Type, Name = '', Destination }: Mount) =>
+    Type === 'bind'
+      ? hosted.length === 0 || Destination !== NODE_MANIFESTS
+      : outside.includes(Name) && Destination !== CONTAINER_PATHS.data && Destination !== SHARED_VOLUMES;
+  return mounts.filter(isUsers).map(({ Destination }) => Destination);
 }
 
 /** Kills controller managers and schedulers, and returns the function that starts them again. */
