@@ -1,4 +1,4 @@
-import { mkdir, writeFile } from 'node:fs/promises';
+import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type ComponentOptions, UsageError } from '@kubelab/component-base';
 import { replaceFile, syncFileSystem } from '@kubelab/component-base/durable-files';
@@ -15,6 +15,7 @@ import { giveToOwnerOf } from '../folder/owners.ts';
 import { labPkiPlan } from '../folder/pki.ts';
 import { SaveFolder } from '../saves/save-folder.ts';
 import { changeEnvFile, withProfiles } from './env-file.ts';
+import { formerMtu } from './former-mtu.ts';
 import { keepNetwork } from './keep-network.ts';
 import { composePlan, EXTRA_NODES } from './plan.ts';
 import { renewCertificates } from './renew-certificates.ts';
@@ -76,7 +77,10 @@ export const composeInit: ComponentOptions<typeof initFlags> = {
     const isNew = !pathExists(join(flags.folder, 'pki/admin.crt'));
     if (project !== undefined) {
       const place = { project, folder: flags.folder, name: own?.project, hostPath: own?.projectFolder };
-      const problem = await keepNetwork(place, { family, mtu: env['KUBELAB_MTU'] }, log);
+      const actualMtu = Number(await readFile('/sys/class/net/eth0/mtu', 'utf8'));
+      const former = async () => (isNew || own === undefined ? undefined : formerMtu(own, actualMtu));
+      const network = { family, mtu: env['KUBELAB_MTU'], actualMtu, formerMtu: former };
+      const problem = await keepNetwork(place, network, log);
       if (problem !== undefined) {
         await giveToUser();
         return fail("the lab's network settings differ", problem);

@@ -22,8 +22,10 @@ function clone(files: Readonly<Record<string, string>> = {}, hostPath = '/home/a
     ...temporary,
     folder,
     env: () => readEnvFile(project),
-    up: (family: LabIpFamily, mtu?: string) =>
-      keepNetwork({ project, folder, name: 'p', hostPath }, { family, mtu }, silentLogger),
+    up(family: LabIpFamily, mtu?: string, { actualMtu = Number(mtu ?? 1500), former = '' } = {}) {
+      const network = { family, mtu, actualMtu, formerMtu: () => Promise.resolve(former || undefined) };
+      return keepNetwork({ project, folder, name: 'p', hostPath }, network, silentLogger);
+    },
   };
 }
 
@@ -56,6 +58,26 @@ test('a lab does not start without its MTU, until the user removes the file from
   assert.match((await lab.up('dual')) ?? '', /lacks docker-compose.mtu.yml/);
   writeFileSync(join(lab.path, '.env'), DUAL);
   assert.equal(await lab.up('dual'), undefined);
+});
+
+const WITH_MTU = 'COMPOSE_FILE=docker-compose.yml:docker-compose.mtu.yml\nKUBELAB_MTU=1380\n';
+
+test('a lab from an earlier version does not start if Compose has replaced its network', async () => {
+  using lab = clone();
+  assert.match(
+    (await lab.up('ipv4', undefined, { former: '1380' })) ?? '',
+    /-f docker-compose.mtu.yml up -d/,
+  );
+  assert.equal(await lab.env(), WITH_MTU);
+  assert.equal(await lab.up('ipv4', '1380'), undefined);
+});
+
+test('it starts if Compose has kept its network, also when the same init container runs again', async () => {
+  using lab = clone();
+  for (let run = 0; run < 2; run++) {
+    assert.equal(await lab.up('ipv4', undefined, { former: '1380', actualMtu: 1380 }), undefined);
+    assert.equal(await lab.env(), WITH_MTU);
+  }
 });
 
 test("the user's own files and separator stay in use, and Windows has its own separator", async () => {

@@ -12,6 +12,7 @@ import { pathExists } from '@kubelab/component-base/path-exists';
 import { COMPOSE_FILE, composeCommand, overlayOf } from '../core/compose-command.ts';
 import type { LabIpFamily } from '../core/settings.ts';
 import { IP_FAMILIES } from '../core/up-settings.ts';
+import { USUAL_MTU } from '../drivers/docker/core/engine.ts';
 import { objectOf, REGISTRY } from '../saves/core/objects.ts';
 import { FIRST_READY, SaveFolder } from '../saves/save-folder.ts';
 import { changeEnvFile, readEnvFile, variableIn, withVariable } from './env-file.ts';
@@ -24,6 +25,10 @@ const USERS_FILE = 'docker-compose.override.yml';
 interface Network {
   readonly family: LabIpFamily;
   readonly mtu?: string | undefined;
+  /** The MTU that the network has. Compose before 2.31 does not change an existing network. */
+  readonly actualMtu: number;
+  /** Returns the MTU that the lab had with an earlier version of kubelab, unless it was the usual one. */
+  formerMtu(): Promise<string | undefined>;
 }
 
 interface Place {
@@ -51,19 +56,19 @@ export async function keepNetwork(place: Place, given: Network, log: Logger): Pr
   const known = IP_FAMILIES.find((each) => each === recorded?.trim());
   // IPv4 is also what a command without the lab's files asks for.
   const family = known ?? (given.family === 'ipv4' ? await familyOfFirstSave(folder) : given.family);
+  const mtu = given.mtu ?? (known === undefined ? await given.formerMtu() : undefined);
   if (known === undefined) await replaceFile(join(folder, FAMILY_FILE), `${family}\n`);
-  const lacksMtu = given.mtu === undefined && known !== undefined && selected.includes('mtu');
+  const hasMtu = mtu !== undefined || (known !== undefined && selected.includes('mtu'));
+  const lacksMtu = hasMtu && given.mtu === undefined && given.actualMtu >= USUAL_MTU;
 
-  const overlays = [family !== 'ipv4' && family, (lacksMtu || given.mtu !== undefined) && 'mtu'].filter(
-    Boolean,
-  );
+  const overlays = [family !== 'ipv4' && family, hasMtu && 'mtu'].filter(Boolean);
   const usual = [COMPOSE_FILE, ...(pathExists(join(project, USERS_FILE)) ? [USERS_FILE] : [])];
   const others = listed.length === 0 ? usual : listed.filter((file) => overlayOf(file) === undefined);
   const files = others.toSpliced(1, 0, ...overlays.map((each) => `docker-compose.${each}.yml`));
   const list = files.join() === usual.join() ? '' : files.join(separator);
   await changeEnvFile(project, () => {
     const withFiles = selected.join() === overlays.join() ? text : withVariable(text, 'COMPOSE_FILE', list);
-    return given.mtu === undefined ? withFiles : withVariable(withFiles, 'KUBELAB_MTU', given.mtu);
+    return mtu === undefined ? withFiles : withVariable(withFiles, 'KUBELAB_MTU', mtu);
   }).catch((err: unknown) =>
     log.warn("could not write .env, so name the lab's files in every command", { err }),
   );
