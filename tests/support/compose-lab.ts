@@ -1,5 +1,5 @@
 import { mkdtempSync } from 'node:fs';
-import { readFile, rm, writeFile } from 'node:fs/promises';
+import { copyFile, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { eventually, freePort } from '@kubelab/component-base/testing';
@@ -7,6 +7,8 @@ import { engineUnavailable } from './engine.ts';
 import { removeProjectIfKilled } from './if-killed.ts';
 import { execute, must, type Outcome, ownName, ROOT, type RunOptions } from './lab.ts';
 
+/** Set `COMPOSE=docker-compose` to test another program. */
+export const COMPOSE = process.env.COMPOSE?.split(' ') ?? ['docker', 'compose'];
 const COMMAND_MS = 1_200_000;
 const PORT_VARIABLES = ['PORT', 'DASHBOARD_PORT', 'WEB_PORT', 'WEB_TLS_PORT', 'REGISTRY_PORT'];
 
@@ -33,20 +35,26 @@ export class ComposeLab {
   readonly kubeconfig = join(this.folder, 'lab/kubeconfig');
 
   /** Chooses a project name and free ports in `.env`, as a user would. */
-  static async create(): Promise<ComposeLab> {
+  static async create(checkout = ROOT): Promise<ComposeLab> {
     const lab = new ComposeLab();
     removeProjectIfKilled(lab.project, lab.folder);
-    let file = await readFile(join(ROOT, 'docker-compose.yml'), 'utf8');
-    // No variable changes the ports of etcd.
-    for (const port of file.match(/:\d+:2379$/gm) ?? [])
-      file = file.replace(port, `:${await freePort()}:2379`);
-    await writeFile(join(lab.folder, 'docker-compose.yml'), file);
+    await lab.useFilesOf(checkout);
 
     const socket = process.env.DOCKER_HOST?.replace('unix://', '') ?? '/var/run/docker.sock';
     const lines = [`COMPOSE_PROJECT_NAME=${lab.project}`, `DOCKER_SOCKET=${socket}`];
     for (const name of PORT_VARIABLES) lines.push(`KUBELAB_${name}=${await freePort()}`);
     await writeFile(join(lab.folder, '.env'), `${lines.join('\n')}\n`);
     return lab;
+  }
+
+  /** Copies the Compose files, as an update of the user's clone would. */
+  async useFilesOf(checkout: string): Promise<void> {
+    let file = await readFile(join(checkout, 'docker-compose.yml'), 'utf8');
+    // No variable changes the ports of etcd.
+    for (const port of file.match(/:\d+:2379$/gm) ?? [])
+      file = file.replace(port, `:${await freePort()}:2379`);
+    await writeFile(join(this.folder, 'docker-compose.yml'), file);
+    await copyFile(join(checkout, 'docker-compose.mtu.yml'), join(this.folder, 'docker-compose.mtu.yml'));
   }
 
   /** Runs a program in the lab's folder. */
@@ -59,7 +67,7 @@ export class ComposeLab {
   }
 
   compose(...words: string[]): Promise<string> {
-    return this.run(['docker', 'compose', ...words]);
+    return this.run([...COMPOSE, ...words]);
   }
 
   kubelab(...words: string[]): Promise<string> {
