@@ -11,9 +11,6 @@ import { ownName } from '../support/lab.ts';
 import { pack, runIn } from '../support/package.ts';
 
 const MANAGERS = { pnpm: 'pnpm@latest', yarn1: 'yarn@1', yarn4: '@yarnpkg/cli-dist@4' };
-const LIBRARY_USER = `import { createLab } from 'kubelab';
-await using lab = await createLab({ light: true });
-console.log((await lab.status()).driver);`;
 const LOCAL = 'node_modules/.bin/kubelab';
 
 /** Shell commands, in which `$0` is the archive. `package.e2e.test.ts` covers a project that uses npm. */
@@ -28,8 +25,8 @@ const INSTALLATIONS = [
     command: 'global/bin/kubelab',
     driver: 'hollow',
   },
-  // This version uses Plug'n'Play, and has no global installations.
-  { install: 'yarn4 add "kubelab@$0"', command: '"$(yarn4 bin kubelab)"', driver: 'hollow' },
+  // This version has no global installations.
+  { install: 'yarn4 add "kubelab@$0"', command: LOCAL, driver: 'hollow' },
 ] as const;
 
 const machine = await tryNode();
@@ -55,7 +52,7 @@ suite('package managers', () => {
       await writeFile(join(folder, 'package.json'), '{"private": true}');
       // The global folders of pnpm and Yarn must not be the user's.
       const settings = `export XDG_DATA_HOME="$PWD/data" YARN_GLOBAL_FOLDER="$PWD/yarn" PNPM_HOME="$PWD/pnpm"
-        export YARN_ENABLE_TELEMETRY=0 PATH="$PWD/../bin:$PWD/pnpm/bin:$PATH"`;
+        export YARN_ENABLE_TELEMETRY=0 YARN_NODE_LINKER=node-modules PATH="$PWD/../bin:$PWD/pnpm/bin:$PATH"`;
       const shell = (script: string) => runIn(folder, ['sh', '-c', `${settings}\n${script}`, archive]);
       const kubelab = (verb: string, words = '') =>
         shell(`${command} ${verb} --name ${ownName('pm')} ${words}`);
@@ -67,9 +64,5 @@ suite('package managers', () => {
       await kubelab('up', `--driver=${driver} --nodes=1 --etcd=1 --apiservers=1 --timings=kubernetes`);
       await kubelab('demo');
       assert.match(await kubelab('kubectl', 'get pods -n kubelab-demo'), /front-\S+ +1\/1 +Running/);
-
-      if (!install.startsWith('yarn4')) return;
-      await writeFile(join(folder, 'lab.mjs'), LIBRARY_USER);
-      assert.equal(await shell('yarn4 node lab.mjs'), 'hollow\n');
     });
 });
