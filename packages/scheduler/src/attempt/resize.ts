@@ -1,6 +1,6 @@
 /**
- * Makes room for a pod whose resize the kubelet has deferred, by preempting pods of lower priority on its node.
- * The pod keeps running, and waits in the queue like a pending pod until the node has room. A Node's
+ * Makes room for a pod whose resize the kubelet has deferred, by preempting pods of lower priority on its
+ * node. The pod keeps running, and waits in the queue like a pending pod until the node has room. A Node's
  * `spec.podPreemptionPolicy` can forbid this. Only the kubelet applies the resize.
  *
  * In Kubernetes: the plugin in pkg/scheduler/framework/plugins/deferredpodscheduling.

@@ -190,8 +190,8 @@ export interface DevicePlans {
   /** Reports whether DRA drivers provide the extended resource on nodes that have no device plugin for it. */
   provides(resource: string): boolean;
   /**
-   * Called if no node fits the pod. If the search for devices was unfinished on some node, continues it in the
-   * background until `isLate` returns true, and resolves when the pod should be tried again.
+   * Called if no node fits the pod. If the search for devices was unfinished on some node, continues it in
+   * the background until `isLate` returns true, and resolves when the pod should be tried again.
    */
   continueSearch(pod: AnyPod, isLate: () => boolean): Promise<void> | undefined;
   /**

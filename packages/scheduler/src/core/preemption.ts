@@ -118,8 +118,8 @@ function candidatesWanted(nodeCount: number, search: PreemptionSearch = {}): num
 }
 
 /**
- * Reports whether preempted pods are still terminating on the pod's own or nominated node, and their deletion can
- * still help.
+ * Reports whether preempted pods are still terminating on the pod's own or nominated node, and their deletion
+ * can still help.
  */
 function waitsForVictims({ pod, priority }: PodInfo, { cluster, diagnosis }: PreemptionInput): boolean {
   const nodeName = pod.spec.nodeName || pod.status?.nominatedNodeName;

@@ -1,7 +1,7 @@
 /**
- * How the scheduler sees a pod that is resized in place. Its spec has the desired requests, and its status has
- * those that the kubelet has allocated and applied. The kubelet defers a resize for which its node has no room,
- * and rejects one that can never fit as infeasible. Pure.
+ * How the scheduler sees a pod that is resized in place. Its spec has the desired requests, and its status
+ * has those that the kubelet has allocated and applied. The kubelet defers a resize for which its node has no
+ * room, and rejects one that can never fit as infeasible. Pure.
  */
 import {
   type DeepReadonly,

@@ -32,8 +32,8 @@ export function volumeBindingScoreWith(shape: readonly UtilizationScore[]): Scor
 }
 
 /**
- * Returns the requested and the available bytes for each StorageClass. If a claim gets an existing volume, only
- * such claims count. Otherwise, the claims count whose CSI driver reports its free space.
+ * Returns the requested and the available bytes for each StorageClass. If a claim gets an existing volume,
+ * only such claims count. Otherwise, the claims count whose CSI driver reports its free space.
  */
 function usageOf(chosen: ChosenVolumes, node: AnyNode, objects: ClusterObjects) {
   const usesExisting = chosen.values().some((volume) => volume !== undefined);

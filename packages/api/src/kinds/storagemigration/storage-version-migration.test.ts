@@ -9,7 +9,13 @@ const RESOURCE = findResource('storagemigration.k8s.io', 'v1', 'storageversionmi
 
 function migration(resourceVersion: string, ...types: string[]): StorageVersionMigration {
   const time = '2026-01-01T00:00:00Z';
-  const conditions = types.map((type) => ({ type, status: 'True', reason: 'A', lastTransitionTime: time }));
+  const conditions = types.map((type) => ({
+    type,
+    status: 'True',
+    reason: 'A',
+    message: '',
+    lastTransitionTime: time,
+  }));
   return {
     metadata: { name: 'a', uid: 'u', resourceVersion: '1', creationTimestamp: time },
     spec: { resource: { group: '', resource: 'secrets' } },

@@ -30,8 +30,8 @@ export function capacityWanted({ device, slice }: Candidate, requests: Capacity 
 
 /**
  * Returns the capacity that a request consumes: the wanted amounts, rounded up to values that the device
- * allows. Returns undefined if the device does not allow an amount. With `isWhole`, a range's steps are counted
- * in whole units.
+ * allows. Returns undefined if the device does not allow an amount. With `isWhole`, a range's steps are
+ * counted in whole units.
  */
 export function capacityTaken(device: AnyDevice, wanted: Capacity, isWhole: boolean): Capacity | undefined {
   const taken: Record<string, Quantity> = {};

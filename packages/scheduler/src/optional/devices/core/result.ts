@@ -51,8 +51,8 @@ function resultOf({ option, candidate, share }: Choice, newShareId: () => string
 
 /**
  * Returns the driver configuration for the allocation. Each DeviceClass's configuration appears once, and
- * lists the requests that use the class. The claim's own configuration comes last. An entry that applies to all
- * requests lists none.
+ * lists the requests that use the class. The claim's own configuration comes last. An entry that applies to
+ * all requests lists none.
  */
 function configurationsOf(claim: AnyClaim, choices: readonly Choice[]): Configurations {
   const requests = claim.spec.devices?.requests ?? [];
