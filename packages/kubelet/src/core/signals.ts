@@ -1,13 +1,13 @@
 /** Converts between the names and the numbers of Linux signals. */
 
-const words = (text: string) => text.split(' ').map((name) => `SIG${name}`);
 const series = (prefix: string, length: number) => Array.from({ length }, (_, at) => `${prefix}${at + 1}`);
 
 /** Signals 1 to 31, in order. */
-const STANDARD = words(
-  'HUP INT QUIT ILL TRAP ABRT BUS FPE KILL USR1 SEGV USR2 PIPE ALRM TERM STKFLT CHLD CONT STOP TSTP TTIN ' +
-    'TTOU URG XCPU XFSZ VTALRM PROF WINCH IO PWR SYS',
-);
+const STANDARD = (
+  'SIGHUP SIGINT SIGQUIT SIGILL SIGTRAP SIGABRT SIGBUS SIGFPE SIGKILL SIGUSR1 SIGSEGV SIGUSR2 SIGPIPE' +
+  ' SIGALRM SIGTERM SIGSTKFLT SIGCHLD SIGCONT SIGSTOP SIGTSTP SIGTTIN SIGTTOU SIGURG SIGXCPU SIGXFSZ ' +
+  'SIGVTALRM SIGPROF SIGWINCH SIGIO SIGPWR SIGSYS'
+).split(' ');
 /** The C library keeps 32 and 33 for itself. */
 const FIRST_REAL_TIME = 34;
 const REAL_TIME = ['SIGRTMIN', ...series('SIGRTMIN+', 15), ...series('SIGRTMAX-', 14).reverse(), 'SIGRTMAX'];
