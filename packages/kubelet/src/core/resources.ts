@@ -42,7 +42,7 @@ export interface NodeSize {
   readonly memoryControls?: MemoryControls | undefined;
 }
 
-/** A container with exclusive CPUs gets no quota. It cannot use more, and could only be throttled in error. */
+/** A container with exclusive CPUs gets no quota, which could only throttle it in error. */
 export function containerResources(
   pod: PodObject,
   container: ContainerSpec,

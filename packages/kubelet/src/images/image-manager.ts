@@ -249,7 +249,8 @@ export class ImageManager {
   async #reportMissingSecrets({ pod, secrets, missingSecrets }: ImageRequest): Promise<void> {
     await secrets.catch(harmless('the failed pull is reported'));
     if (missingSecrets.length === 0) return;
-    const message = `Unable to retrieve some image pull secrets (${missingSecrets.join(', ')}); attempting to pull the image may not succeed.`;
+    const names = missingSecrets.join(', ');
+    const message = `Unable to retrieve some image pull secrets (${names}); attempting to pull the image may not succeed.`;
     this.#options.event(pod, 'Warning', 'FailedToRetrieveImagePullSecret', message);
   }
 

@@ -20,7 +20,7 @@ export interface ShutdownPeriods {
   readonly totalMs: number;
   /** The part of `totalMs` that is reserved for critical pods. */
   readonly criticalMs: number;
-  /** Replaces the two groups. Each entry is for the pods from its priority upwards, and the lowest is first. */
+  /** Replaces the two groups. Each entry is for the pods from its priority upwards, lowest first. */
   readonly byPriority?: readonly { readonly priority: number; readonly periodMs: number }[];
 }
 
