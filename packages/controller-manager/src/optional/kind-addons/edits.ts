@@ -14,8 +14,6 @@ import { KUBERNETES_VERSION } from '@kubelab/component-base';
 
 type Template = DeepReadonly<DaemonSet['spec']['template']>;
 
-const PROXY_IMAGE = `localhost/kube-proxy:${KUBERNETES_VERSION.replace(/\+.*/, '')}`;
-
 /** The container fields that configure or restrict the program that the container runs. */
 const PROGRAM_FIELDS = [
   'image',
@@ -38,8 +36,6 @@ export function ignoredTemplateEdit(
     spec?.containers.find((each) => each.name === name),
   );
   if (old === undefined || current === undefined) return undefined;
-  // An update of kubelab sets the image to the version that kube-proxy now has.
-  if (old.image !== current.image && current.image === PROXY_IMAGE) return undefined;
   // The DNS server reads its mounts, and reports those that it cannot.
   const fields = PROGRAM_FIELDS.filter((field) => name !== 'coredns' || field !== 'volumeMounts');
   const changed = fields.filter((field) => !semanticEqual(old[field], current[field]));
