@@ -20,7 +20,7 @@ const SWITCH_BY_STAGE = new Map<string, string>(
 export class FeatureGateError extends Error {}
 
 /**
- * The enabled features: the defaults, overridden by settings such as `WatchList=false` and `AllAlpha=true`.
+ * The enabled features: the defaults, overridden by settings such as `EnvFiles=false` and `AllAlpha=true`.
  */
 export class FeatureGates {
   readonly #wanted: ReadonlyMap<string, boolean>;
