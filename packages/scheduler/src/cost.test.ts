@@ -19,9 +19,13 @@ const term = { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabe
 const affinity = { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } };
 
 test('adjusting the filters for each victim gives the same result as preparing them again', () => {
-  const profile = buildProfile();
-  const filters = profile.filters.map((plugin) => ({ ...plugin, isPreparedOnce: false }));
-  const naive = { ...current, buildProfile: () => ({ ...profile, filters }) };
+  const naive = {
+    ...current,
+    buildProfile: (...args: Parameters<typeof buildProfile>) => {
+      const profile = buildProfile(...args);
+      return { ...profile, filters: profile.filters.map((plugin) => ({ ...plugin, isPreparedOnce: false })) };
+    },
+  };
   for (let seed = 0; seed < repetitions(1000); seed++)
     assert.deepEqual(decide(seed), decide(seed, naive), `seed ${seed}`);
 });

@@ -27,17 +27,14 @@ test('LF, CRLF and CR all end a line', async () => {
 test("kind's spellings of booleans and of default values are accepted", async () => {
   const config = await kind(`
 networking: {apiServerPort: -1, apiServerAddress: "", ipFamily: "", podSubnet: "", disableDefaultCNI: y}
-featureGates: {InPlacePodVerticalScaling: yes}
+featureGates: {EnvFiles: yes}
 runtimeConfig: {api/beta: Off}`);
   assert.deepEqual(
     [config.apiPort, config.apiAddress, config.ipFamily, config.network?.podSubnet],
     Array(4).fill(undefined),
   );
   assert.equal(config.cni, 'none');
-  assert.deepEqual(
-    [config.featureGates, config.runtimeConfig],
-    [['InPlacePodVerticalScaling=true'], ['api/beta=false']],
-  );
+  assert.deepEqual([config.featureGates, config.runtimeConfig], [['EnvFiles=true'], ['api/beta=false']]);
 });
 
 test("a node's patch can have several documents", async () => {

@@ -286,17 +286,17 @@ suite('kubeadm patches', () => {
         'imageRepository: r.test, scheduler: {extraArgs: {permit-port-sharing: true, bind-address: 0.0.0.0}}',
       ),
       apiArgs(
-        '{request-timeout: 5m, enable-aggregator-routing: true, feature-gates: "Gone=true,EphemeralContainers=true,SELinuxMount=true"}',
+        '{request-timeout: 5m, enable-aggregator-routing: true, feature-gates: "Gone=true,EphemeralContainers=true,CgroupOptions=true"}',
       ),
-      '{kind: KubeletConfiguration, memorySwap: {swapBehavior: LimitedSwap}}',
+      '{kind: KubeletConfiguration, cgroupRoot: /other}',
       '{kind: InitConfiguration, skipPhases: [etcd], nodeRegistration: {name: other}}',
     );
     assert.match(notices.join(), /imageRepository.*permit-port-sharing|permit-port-sharing.*imageRepository/);
     const keys = [
       'request-timeout',
       'Gone',
-      'SELinuxMount',
-      'swapBehavior',
+      'CgroupOptions',
+      'cgroupRoot',
       'skipPhases',
       'nodeRegistration.name',
     ];

@@ -32,10 +32,10 @@ suite('lab configuration files', () => {
   test('YAML values such as 1.10 and 007 are kept verbatim in string fields, and numbers may be quoted', () => {
     const config = read(`
       etcd: "1"
-      featureGates: {WatchList: False}
+      featureGates: {EnvFiles: False}
       nodes: [&a {labels: {release: 1.10, code: 007, ok: True}}, {<<: *a, mounts: [{hostPath: /a, readOnly: yes}]}]
     `);
-    assert.deepEqual([config.etcd, config.featureGates], [1, ['WatchList=false']]);
+    assert.deepEqual([config.etcd, config.featureGates], [1, ['EnvFiles=false']]);
     assert.deepEqual(config.nodes?.[1]?.labels, { release: '1.10', code: '007', ok: 'True' });
     assert.equal(config.nodes?.[1]?.mounts?.[0]?.readOnly, true);
     assert.equal(read('nodes: "2"').nodes?.length, 2);
