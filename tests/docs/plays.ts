@@ -107,7 +107,6 @@ export const PLAYS: readonly Play[] = [
   {
     page: 'docs/custom-resources.md',
     lab: 'usual',
-    until: /--feature-gates/,
     before: `mkdir -p config/default
       echo 'configMapGenerator: [{name: settings, literals: [a=b]}]' >config/default/kustomization.yaml`,
   },
@@ -162,7 +161,6 @@ export const PLAYS: readonly Play[] = [
     before: `echo '{"apiVersion": "audit.k8s.io/v1", "kind": "Policy", "rules": [{"level": "Metadata"}]}' >policy.yaml`,
     after: 'grep -q ResponseComplete audit.log',
   },
-  { page: 'docs/custom-resources.md', lab: { own: 'hollow' }, isSmall: true, from: /--feature-gates/ },
   {
     page: 'docs/networking.md',
     lab: { own: 'netns' },

@@ -42,7 +42,7 @@ const CASES: readonly (readonly [line: string, expected: string])[] = [
   ['up --driver=h', '--driver=hollow'],
   ['up --light=', '--light=true --light=false'],
   ['up --upstream etcd,s', 'etcd,scheduler'],
-  ['up --feature-gates WatchList=', 'WatchList=false'],
+  ['up --feature-gates EnvFiles=', 'EnvFiles=false'],
   ['up --nodes ', ''],
   ['up --config ', ':files'],
   ['learn --tu', ''],

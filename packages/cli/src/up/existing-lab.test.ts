@@ -184,7 +184,7 @@ const SETTING_CHANGES: Record<SettingName, Change[]> = {
   ].map((registries) => ({ file: { registries }, applied: restarts('node-1') })),
   featureGates: [
     { file: { featureGates: { HPAScaleToZero: true } }, applied: restarts('apiserver-1') },
-    { flags: { 'feature-gates': ['SELinuxMount=true'] }, rejected: /SELinuxMount .* no effect/ },
+    { flags: { 'feature-gates': ['CgroupOptions=true'] }, rejected: /CgroupOptions .* no effect/ },
   ],
   runtimeConfig: [{ file: { runtimeConfig: { 'api/beta': true } }, applied: restarts('apiserver-1') }],
 };
