@@ -47,7 +47,7 @@ test('a gRPC probe with TLS accepts any certificate, and the mode must match the
     { commonName: 'other', usages: ['server'] },
     now,
   );
-  const secure = await serve(context, createSecureServer(pair) as unknown as Http2Server);
+  const secure = await serve(context, createSecureServer(pair));
   const plain = await serve(context, createServer());
   const output = async (port: number, usesTls: boolean) =>
     (await probeGrpc('127.0.0.1', port, 'shop', 10_000, usesTls)).output;

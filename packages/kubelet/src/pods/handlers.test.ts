@@ -188,7 +188,7 @@ test('a probe with the protocol HTTP2 needs a server that speaks h2c, and follow
     if (url === '/moved') response.writeHead(302, { location: '/' }).end();
     else if (url === '/broken') response.writeHead(500).end();
     else if (url === '/closed') request.stream.close();
-    else if (url !== '/slow') response.end(`${authority} ${headers['x-a']} ${headers['user-agent']}`);
+    else if (url !== '/slow') response.end(`${authority} ${String(headers['x-a'])} ${headers['user-agent']}`);
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   t.after(() => server.close());

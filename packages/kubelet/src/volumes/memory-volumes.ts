@@ -11,7 +11,7 @@ import { isMounted } from './pod-mounts.ts';
 export interface VolumeResize {
   readonly shrinks: boolean;
   /** Throws if the volume holds more data than its new size. */
-  apply(): Promise<unknown>;
+  readonly apply: () => Promise<unknown>;
 }
 
 /** Returns the smallest of `sizeLimit`, the pod's memory limit and the node's allocatable memory. */

@@ -18,7 +18,7 @@ import { type ProcessSpec, Tasks } from './tasks.ts';
 
 export interface Dialect extends CriImages, Pick<Runtime, 'exec' | 'portForward' | 'subscribe' | 'close'> {
   /** Sends a signal to the container's first process. */
-  signal(id: string, signal: number): Promise<void>;
+  readonly signal: (id: string, signal: number) => Promise<void>;
 }
 
 export interface DialectContext {
