@@ -2,7 +2,7 @@
  * Validation errors that refer to one field of an object, with upstream's texts
  * (`k8s.io/apimachinery/pkg/util/validation/field`).
  */
-import type { Feature } from '@kubelab/component-base/feature-gates';
+import type { Feature } from '@kubelab/component-base/known-features';
 
 /** The possible values of `Status.details.causes[].reason` for an invalid object. */
 export type FieldErrorType = keyof typeof TITLES;

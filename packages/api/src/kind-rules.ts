@@ -3,7 +3,7 @@
  * the API server builds those of a custom resource from its CRD. `steps/` has the logic that all kinds share,
  * and calls these rules for the rest.
  */
-import type { FeatureGates } from '@kubelab/component-base/feature-gates';
+import type { Feature } from '@kubelab/component-base/known-features';
 import type { FieldError } from './field-errors.ts';
 import type {
   DeviceClass,
@@ -121,7 +121,7 @@ export interface ValidationOptions {
   /** If true, the amounts in a device's request policy are rounded up to integers. */
   readonly wholeCapacities?: boolean;
   /** Decides which of the errors that depend on a feature gate count. */
-  readonly features?: FeatureGates;
+  readonly features?: { enabled(name: Feature): boolean };
   /** Compiles a CEL device selector. Returns the error, or undefined if the selector is valid. */
   readonly deviceSelectorProblem?: (
     expression: string,
