@@ -90,7 +90,8 @@ export const FOLDER_LAYERS: Readonly<Record<string, readonly (readonly string[])
   lab: [
     // The plan, and helpers
     ['core', 'connect.ts', 'files.ts', 'main-file.ts', 'request.ts', 'tools.ts', 'umask.ts', 'version.ts'],
-    ['discovery-cache.ts', 'fault-log.ts', 'migrations', 'run.ts', 'self.ts'],
+    ['discovery-cache.ts'],
+    ['fault-log.ts', 'migrations', 'run.ts', 'self.ts'],
     ['iptables.ts', 'processes'],
     ['lock.ts'],
     ['images'],

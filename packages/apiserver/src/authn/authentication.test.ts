@@ -310,14 +310,19 @@ test("TOKEN-1 a legacy token is valid only while its Secret contains it, and onl
   const secret = '/api/v1/namespaces/ns/secrets/old-token';
   const { labels } = (await api.ask(`GET ${secret}`)).json.metadata;
   assert.match(labels['kubernetes.io/legacy-token-last-used'], /^\d{4}-\d\d-\d\d$/);
+
+  // Authentication reads the cache, and a consistent list waits until that has caught up.
+  const catchUp = () => api.ask('GET /api/v1/namespaces/ns/secrets');
   for (const [since, code] of [
     ['2020-01-01', 401],
     [null, 201],
   ] as const) {
     const body = { metadata: { labels: { 'kubernetes.io/legacy-token-invalid-since': since } } };
     await api.ask(`PATCH ${secret}`, { body, type: 'application/merge-patch+json' });
+    await catchUp();
     assert.equal(await codeWith({ token }), code);
   }
   await api.ask(`DELETE ${secret}`);
+  await catchUp();
   assert.equal(await codeWith({ token }), 401);
 });
