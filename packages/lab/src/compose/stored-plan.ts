@@ -75,13 +75,17 @@ export async function storedPlan(
   const stored = await readSharedPlan(images).catch(harmless('an unreadable plan is replaced'));
   if (stored?.compose?.stamp === stamp) return stored;
 
-  const found = planOfContainers(await inspectServices(services));
+  const containers = await inspectServices(services);
+  const found = planOfContainers(containers);
   if (found?.compose === undefined) return undefined;
   const { files, network } = found.compose;
   const mtu = files?.some((file) => overlayOf(file) === 'mtu') ? await networkMtu(network) : undefined;
 
   const plan = { ...found, compose: { ...found.compose, mtu, stamp } };
-  await sharePlan(images, plan).catch(harmless('the lab must also open on a full disk'));
+  // The engine lists a new container shortly before it can be inspected. A plan without that container must
+  // not be stored under a stamp that includes it.
+  if (containers.length === services.length)
+    await sharePlan(images, plan).catch(harmless('the lab must also open on a full disk'));
   return plan;
 }
 
