@@ -71,6 +71,11 @@ test('the plan is stored, and read from the engine again only if the project has
   assert.equal((await open(project('shop'), []))?.compose?.project, 'shop');
   assert.ok(findMember((await open(project('shop', { extraNodes: ['node-4'] }))) ?? assert.fail(), 'node-4'));
   assert.equal(await open([]), undefined);
+
+  // The engine already lists node-5, but cannot inspect it yet.
+  const grown = project('shop', { extraNodes: ['node-5'] });
+  await open(grown, project('shop'));
+  assert.ok(findMember((await open(grown)) ?? assert.fail(), 'node-5'));
 });
 
 test('the plan has only the extra nodes that have a container', () => {
